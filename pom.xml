@@ -57,7 +57,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <slf4j.version>2.0.20</slf4j.version>
     <relocated.under>shaded.remora</relocated.under>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.0</jackson.version>
     <netty.version>4.2.22.Final</netty.version>
     <micrometer.version>1.18.1</micrometer.version>
     <protobuf.version>4.37.1</protobuf.version>
@@ -129,7 +129,7 @@
         <version>4.7.7</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>

@@ -13,7 +13,7 @@
   <properties>
     <test.forks>2</test.forks>
     <!-- All replicas must write and accept the same bytes, whichever Jackson their application has. -->
-    <relocated>com.fasterxml.jackson</relocated>
+    <relocated>tools.jackson</relocated>
   </properties>
 
   <dependencies>
@@ -66,14 +66,13 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- Not in the parent's dependencyManagement: the test with Kafka needs Kafka's own version. -->
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <version>${jackson.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-cbor</artifactId>
       <version>${jackson.version}</version>
       <optional>true</optional>
@@ -103,6 +102,39 @@
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Jackson's annotations have another group and package than the rest. -->
+            <configuration>
+              <artifactSet>
+                <includes combine.children="append">
+                  <include>com.fasterxml.jackson.core:jackson-annotations</include>
+                </includes>
+              </artifactSet>
+              <relocations combine.children="append">
+                <relocation>
+                  <pattern>com.fasterxml.jackson</pattern>
+                  <shadedPattern>${relocated.under}.com.fasterxml.jackson</shadedPattern>
+                </relocation>
+              </relocations>
+              <filters combine.children="append">
+                <filter>
+                  <artifact>com.fasterxml.jackson.core:jackson-annotations</artifact>
+                  <excludes>
+                    <exclude>module-info.class</exclude>
+                    <exclude>META-INF/MANIFEST.MF</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <artifact>org.remora:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/maven/com.fasterxml.jackson.core/**</exclude>
+                  </excludes>
+                </filter>
+              </filters>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -11,7 +11,7 @@
   <description>Property-based testing of algorithms over memories: faulty worlds, Byzantine processes, minimal counterexamples</description>
 
   <properties>
-    <relocated>com.fasterxml.jackson</relocated>
+    <relocated>tools.jackson</relocated>
     <!-- Two modules must not share a package, and the group has a copy too. -->
     <relocated.under>shaded.remora.testing</relocated.under>
   </properties>
@@ -19,12 +19,12 @@
   <dependencies>
     <!-- Optional, so that the kit does not change the Jackson of the code under test. The jar has a copy. -->
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-cbor</artifactId>
       <version>${jackson.version}</version>
       <optional>true</optional>
@@ -55,11 +55,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Some protocols of the corpus send JSON. -->
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <!-- The CBOR module does not resolve without it, and some protocols of the corpus send JSON. -->
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <version>${jackson.version}</version>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 

@@ -149,7 +149,7 @@
     </dependency>
     <dependency>
       <!-- This and the next, to compile and run earlier releases. -->
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
+      <groupId>tools.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-cbor</artifactId>
       <version>${jackson.version}</version>
       <scope>test</scope>

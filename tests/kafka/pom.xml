@@ -18,9 +18,9 @@
       <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
-        <!-- Kafka needs its own version. Only "remora qualify" uses ours. -->
+        <!-- Kafka needs its own version of the annotations that this brings. Only "remora qualify" uses it. -->
         <exclusion>
-          <groupId>com.fasterxml.jackson.core</groupId>
+          <groupId>tools.jackson.core</groupId>
           <artifactId>jackson-databind</artifactId>
         </exclusion>
       </exclusions>

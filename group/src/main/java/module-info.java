@@ -14,10 +14,10 @@ module org.remora.group {
   requires static micrometer.core;
   requires static java.desktop; // this and the next three for the copy of Jackson in the jar
   requires static java.sql; // also for the exceptions of a Database
-  requires static java.xml;
+  requires java.xml;
   requires java.logging;
-  requires static com.fasterxml.jackson.databind; // this and the next are copied into the jar
-  requires static com.fasterxml.jackson.dataformat.cbor;
+  requires static tools.jackson.databind; // this and the next are copied into the jar
+  requires static tools.jackson.dataformat.cbor;
   requires org.remora.migrate;
   requires org.slf4j;
   requires org.snakeyaml.engine;

@@ -4,7 +4,7 @@
 module org.remora.sim {
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
-  requires com.fasterxml.jackson.core;
+  requires tools.jackson.core;
   requires java.xml;
 
   exports org.remora.sim;

@@ -6,8 +6,8 @@ module org.remora.testing {
   requires transitive org.remora.memory;
   requires transitive org.remora.sim;
   requires static transitive org.jspecify;
-  requires static com.fasterxml.jackson.core; // this and the next are copied into the jar
-  requires static com.fasterxml.jackson.dataformat.cbor;
+  requires static tools.jackson.core; // this and the next are copied into the jar
+  requires static tools.jackson.dataformat.cbor;
   requires static net.jqwik.api;
   requires static org.junit.jupiter.api;
 

@@ -7,7 +7,7 @@ module org.remora.admin {
   requires transitive org.remora.group;
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
-  requires transitive com.fasterxml.jackson.core;
+  requires transitive tools.jackson.core;
   requires transitive java.net.http;
   requires transitive micrometer.core;
   requires static io.netty.buffer; // Netty is copied into the jar

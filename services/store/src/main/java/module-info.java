@@ -8,7 +8,7 @@ module org.remora.store {
   requires transitive org.remora.group;
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
-  requires com.fasterxml.jackson.core;
+  requires tools.jackson.core;
   requires transitive java.net.http;
   requires transitive micrometer.core;
   requires org.pcollections;

@@ -1,9 +1,5 @@
 package org.remora.apps;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayDeque;
@@ -16,6 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.remora.tests.support.Seeds;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** The result of a command: its exit code and its output. */
 public record Ran(int code, String out, String err) {
@@ -60,24 +61,24 @@ public record Ran(int code, String out, String err) {
   public static Map<String, Object> flat(String text) {
     Map<String, Object> fields = new LinkedHashMap<>();
     Deque<String> path = new ArrayDeque<>();
-    try (JsonParser json = new JsonFactory().createParser(text)) {
+    try (JsonParser json = new JsonFactory().createParser(ObjectReadContext.empty(), text)) {
       for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
         String prefix = path.isEmpty() ? "" : path.peek();
         switch (token) {
           case START_OBJECT ->
               path.push(json.currentName() == null ? "" : prefix + json.currentName() + ".");
           case END_OBJECT -> path.pop();
-          case FIELD_NAME -> {}
+          case PROPERTY_NAME -> {}
           case VALUE_NUMBER_INT -> fields.put(prefix + json.currentName(), json.getLongValue());
           case VALUE_NUMBER_FLOAT -> fields.put(prefix + json.currentName(), json.getDoubleValue());
-          case VALUE_STRING -> fields.put(prefix + json.currentName(), json.getText());
+          case VALUE_STRING -> fields.put(prefix + json.currentName(), json.getString());
           case VALUE_TRUE, VALUE_FALSE ->
               fields.put(prefix + json.currentName(), json.getBooleanValue());
           case VALUE_NULL -> fields.put(prefix + json.currentName(), null);
           default -> throw new IllegalArgumentException(token + " in " + text);
         }
       }
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       throw new IllegalArgumentException(text, e);
     }
     return fields;

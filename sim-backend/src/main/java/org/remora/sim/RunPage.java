@@ -1,7 +1,5 @@
 package org.remora.sim;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringWriter;
@@ -20,6 +18,9 @@ import java.util.regex.Pattern;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.sim.TraceEvent.Kind;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Collects the events of one run, and writes them as one HTML file that needs no server. Its reader
@@ -128,8 +129,11 @@ public final class RunPage implements Consumer<TraceEvent> {
     StringWriter run = new StringWriter();
     try (InputStream in =
             Objects.requireNonNull(RunPage.class.getResourceAsStream("run-page.html"));
-        JsonGenerator json = new JsonFactory().createGenerator(run)) {
-      json.setHighestNonEscapedChar(127);
+        JsonGenerator json =
+            JsonFactory.builder()
+                .highestNonEscapedChar(127)
+                .build()
+                .createGenerator(ObjectWriteContext.empty(), run)) {
       write(title, violation, json);
       json.flush();
       // Safety: without "<", no value can end the script element that holds the run.
@@ -140,11 +144,11 @@ public final class RunPage implements Consumer<TraceEvent> {
     }
   }
 
-  private void write(String title, String violation, JsonGenerator json) throws IOException {
+  private void write(String title, String violation, JsonGenerator json) {
     json.writeStartObject();
-    json.writeStringField("title", title);
-    json.writeStringField("wrong", shortened(violation));
-    json.writeStringField(
+    json.writeStringProperty("title", title);
+    json.writeStringProperty("wrong", shortened(violation));
+    json.writeStringProperty(
         "notice",
         steps.size() < DETAILED_MAX
             ? ""
@@ -152,17 +156,17 @@ public final class RunPage implements Consumer<TraceEvent> {
                 + (steps.size() < STEPS_MAX
                     ? "."
                     : ". After step 100,000 it has only phases, and the registers stand still."));
-    json.writeNumberField("processes", processes);
-    json.writeNumberField("memories", memories);
-    json.writeFieldName("liars");
+    json.writeNumberProperty("processes", processes);
+    json.writeNumberProperty("memories", memories);
+    json.writeName("liars");
     json.writeArray(byzantine.stream().toArray(), 0, byzantine.size());
-    json.writeNumberField("violation", violation.isEmpty() ? -1 : 1 + stepOf(violation));
-    json.writeStringField(
+    json.writeNumberProperty("violation", violation.isEmpty() ? -1 : 1 + stepOf(violation));
+    json.writeStringProperty(
         "diagram", SpaceTimeDiagram.fitted(title, processes, memories, byzantine, drawn));
-    json.writeArrayFieldStart("steps");
+    json.writeArrayPropertyStart("steps");
     json.writeStartObject();
-    json.writeStringField("delays", "0");
-    json.writeStringField("text", "the run begins");
+    json.writeStringProperty("delays", "0");
+    json.writeStringProperty("text", "the run begins");
     write(initial, json);
     json.writeEndObject();
     boolean needsLie = steps.stream().noneMatch(Step::isLie);
@@ -180,31 +184,30 @@ public final class RunPage implements Consumer<TraceEvent> {
     json.writeEndObject();
   }
 
-  private static void write(Step step, boolean isLie, JsonGenerator json) throws IOException {
+  private static void write(Step step, boolean isLie, JsonGenerator json) {
     TraceEvent event = step.event;
     json.writeStartObject();
-    json.writeStringField("delays", TraceWriter.delays(event.nanos()));
-    json.writeStringField("text", sentence(event));
+    json.writeStringProperty("delays", TraceWriter.delays(event.nanos()));
+    json.writeStringProperty("text", sentence(event));
     if (step.isMinor || isLie) {
-      json.writeBooleanField(isLie ? "lie" : "minor", true);
+      json.writeBooleanProperty(isLie ? "lie" : "minor", true);
     }
     if (isMark(event)) {
-      json.writeNumberField("process", event.process());
-      json.writeStringField("mark", shortened(event.text()));
+      json.writeNumberProperty("process", event.process());
+      json.writeStringProperty("mark", shortened(event.text()));
     }
     if (event.kind() == Kind.MEMORY_CRASH || event.kind() == Kind.EFFECT) {
-      json.writeNumberField(event.kind() == Kind.EFFECT ? "memory" : "crashed", event.peer());
+      json.writeNumberProperty(event.kind() == Kind.EFFECT ? "memory" : "crashed", event.peer());
     }
     write(step.changes, json);
     json.writeEndObject();
   }
 
-  private static void write(List<RegisterChanges.Change> changes, JsonGenerator json)
-      throws IOException {
+  private static void write(List<RegisterChanges.Change> changes, JsonGenerator json) {
     if (changes.isEmpty()) {
       return;
     }
-    json.writeArrayFieldStart("changes");
+    json.writeArrayPropertyStart("changes");
     for (RegisterChanges.Change change : changes) {
       json.writeStartArray();
       json.writeNumber(change.place().memory());

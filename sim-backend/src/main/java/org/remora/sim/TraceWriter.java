@@ -1,10 +1,6 @@
 package org.remora.sim;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonFactoryBuilder;
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.BufferedWriter;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
@@ -14,6 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import org.remora.memory.Clock;
 import org.remora.memory.Names;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Writes a trace as JSON lines: one object per event, in the order of the events, each line ended
@@ -43,18 +43,14 @@ import org.remora.memory.Names;
  * Every method throws {@link UncheckedIOException} if writing fails. Not thread-safe.
  */
 public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
-  private static final JsonFactory JSON = new JsonFactoryBuilder().rootValueSeparator("").build();
+  private static final JsonFactory JSON = JsonFactory.builder().rootValueSeparator("").build();
   private static final BigDecimal DELAY_NANOS = BigDecimal.valueOf(Clock.DELAY_NANOS);
 
   private final JsonGenerator json;
 
   /** Creates a writer to {@code out}; {@link #close} closes it. */
   public TraceWriter(Writer out) {
-    try {
-      json = JSON.createGenerator(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    json = JSON.createGenerator(ObjectWriteContext.empty(), out);
   }
 
   /** Creates a writer of UTF-8 to {@code out}; {@link #close} closes it. */
@@ -66,9 +62,9 @@ public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
   public void accept(TraceEvent event) {
     try {
       json.writeStartObject();
-      json.writeFieldName("delays");
+      json.writeName("delays");
       json.writeNumber(delays(event.nanos()));
-      json.writeStringField("event", Names.of(event.kind()));
+      json.writeStringProperty("event", Names.of(event.kind()));
       number("process", event.process());
       number(peer(event.kind()), event.peer());
       number("id", event.id());
@@ -76,8 +72,8 @@ public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
       text("outcome", event.outcome());
       json.writeEndObject();
       json.writeRaw('\n');
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (JacksonIOException e) {
+      throw new UncheckedIOException(e.getCause());
     }
   }
 
@@ -86,8 +82,8 @@ public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
   public void close() {
     try {
       json.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (JacksonIOException e) {
+      throw new UncheckedIOException(e.getCause());
     }
   }
 
@@ -106,15 +102,15 @@ public final class TraceWriter implements Consumer<TraceEvent>, AutoCloseable {
     };
   }
 
-  private void number(String field, long value) throws IOException {
+  private void number(String field, long value) {
     if (value != 0) {
-      json.writeNumberField(field, value);
+      json.writeNumberProperty(field, value);
     }
   }
 
-  private void text(String field, String value) throws IOException {
+  private void text(String field, String value) {
     if (!value.isEmpty()) {
-      json.writeStringField(field, value);
+      json.writeStringProperty(field, value);
     }
   }
 }

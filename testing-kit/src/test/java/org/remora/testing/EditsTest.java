@@ -2,10 +2,6 @@ package org.remora.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,6 +28,9 @@ import org.remora.memory.ValueWriter;
 import org.remora.sim.SimWorld;
 import org.remora.testing.edit.Encoding;
 import org.remora.tests.support.Seeds;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.dataformat.cbor.CBORMapper;
 
 /** The liars that edit messages and permissions, or never stop. */
 class EditsTest {
@@ -60,8 +59,8 @@ class EditsTest {
     /** Unreadable without the codec. */
     REVERSED(Encoding.BASE64);
 
-    private static final ObjectMapper TEXT = new ObjectMapper();
-    private static final ObjectMapper BINARY = new ObjectMapper(new CBORFactory());
+    private static final ObjectMapper TEXT = JsonMapper.builderWithJackson2Defaults().build();
+    private static final ObjectMapper BINARY = CBORMapper.builder().configureForJackson2().build();
     final Encoding encoding;
 
     Form(Encoding encoding) {
@@ -69,24 +68,16 @@ class EditsTest {
     }
 
     Value write(Packet packet) {
-      try {
-        Value plain = Value.of((this == CBOR ? BINARY : TEXT).writeValueAsBytes(packet));
-        return this == JSON_IN_BASE64 ? Encoding.BASE64.of(plain) : reversed(plain);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      Value plain = Value.of((this == CBOR ? BINARY : TEXT).writeValueAsBytes(packet));
+      return this == JSON_IN_BASE64 ? Encoding.BASE64.of(plain) : reversed(plain);
     }
 
     Packet read(Value bytes) {
-      try {
-        byte[] plain =
-            this == JSON_IN_BASE64
-                ? Base64.getDecoder().decode(bytes.toBytes())
-                : reversed(bytes).toBytes();
-        return (this == CBOR ? BINARY : TEXT).readValue(plain, Packet.class);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      byte[] plain =
+          this == JSON_IN_BASE64
+              ? Base64.getDecoder().decode(bytes.toBytes())
+              : reversed(bytes).toBytes();
+      return (this == CBOR ? BINARY : TEXT).readValue(plain, Packet.class);
     }
 
     private Value reversed(Value bytes) {

@@ -1,10 +1,5 @@
 package org.remora.topology;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -14,6 +9,15 @@ import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.io.JsonTree;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
 /**
  * Reads and writes a {@link Plan} as JSON, with the schema {@value #SCHEMA}. A plan is a graph of
@@ -27,6 +31,14 @@ public final class PlanJson {
 
   private static final JsonFactory JSON = new JsonFactory();
 
+  private static final ObjectWriteContext PRETTY =
+      new ObjectWriteContext.Base() {
+        @Override
+        public PrettyPrinter getPrettyPrinter() {
+          return new DefaultPrettyPrinter();
+        }
+      };
+
   private PlanJson() {}
 
   /**
@@ -35,76 +47,73 @@ public final class PlanJson {
    * @throws UncheckedIOException if writing fails
    */
   public static void write(Plan plan, Writer out) {
-    try (JsonGenerator json = JSON.createGenerator(out)) {
-      json.useDefaultPrettyPrinter();
+    try (JsonGenerator json = JSON.createGenerator(PRETTY, out)) {
       json.writeStartObject();
       writeSummary(plan, json);
       writeGraph(plan, json);
       json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (JacksonIOException e) {
+      throw new UncheckedIOException(e.getCause());
     }
   }
 
   /**
    * Writes the fields that describe a plan, without its links and sets of nodes, into an object
    * that is open already.
-   *
-   * @throws IOException if writing fails
    */
-  public static void writeSummary(Plan plan, JsonGenerator json) throws IOException {
+  public static void writeSummary(Plan plan, JsonGenerator json) {
     Tolerance tolerance = plan.tolerance();
     Spectrum spectrum = plan.assessment().spectrum();
-    json.writeStringField("schema", SCHEMA);
-    json.writeNumberField("nodes", plan.graph().nodes());
-    json.writeNumberField("degree", plan.degree());
-    json.writeNumberField("edges", plan.graph().edges());
-    json.writeNumberField("lambda", spectrum.lambda());
-    json.writeObjectFieldStart("spectrum");
-    json.writeNumberField("low", spectrum.low());
-    json.writeNumberField("high", spectrum.high());
-    json.writeStringField("method", spectrum.method());
+    json.writeStringProperty("schema", SCHEMA);
+    json.writeNumberProperty("nodes", plan.graph().nodes());
+    json.writeNumberProperty("degree", plan.degree());
+    json.writeNumberProperty("edges", plan.graph().edges());
+    json.writeNumberProperty("lambda", spectrum.lambda());
+    json.writeObjectPropertyStart("spectrum");
+    json.writeNumberProperty("low", spectrum.low());
+    json.writeNumberProperty("high", spectrum.high());
+    json.writeStringProperty("method", spectrum.method());
     writeLog2(json, spectrum.failureLog2());
     json.writeEndObject();
-    json.writeObjectFieldStart("tolerance");
-    json.writeNumberField("certified", tolerance.certified());
-    json.writeStringField("certifiedBy", tolerance.certifiedBy().text());
-    json.writeNumberField("refuted", tolerance.refuted());
-    json.writeNumberField("impossible", tolerance.impossible());
-    json.writeNumberField("universal", tolerance.universal());
+    json.writeObjectPropertyStart("tolerance");
+    json.writeNumberProperty("certified", tolerance.certified());
+    json.writeStringProperty("certifiedBy", tolerance.certifiedBy().text());
+    json.writeNumberProperty("refuted", tolerance.refuted());
+    json.writeNumberProperty("impossible", tolerance.impossible());
+    json.writeNumberProperty("universal", tolerance.universal());
     if (tolerance.exact().isPresent()) {
-      json.writeNumberField("exact", tolerance.exact().getAsInt());
+      json.writeNumberProperty("exact", tolerance.exact().getAsInt());
     } else {
-      json.writeNullField("exact");
+      json.writeNullProperty("exact");
     }
     json.writeEndObject();
-    json.writeArrayFieldStart("certificates");
+    json.writeArrayPropertyStart("certificates");
     for (Certificate certificate : plan.assessment().certificates()) {
       json.writeStartObject();
-      json.writeStringField("kind", certificate.kind().text());
-      json.writeNumberField("tolerance", certificate.tolerance());
+      json.writeStringProperty("kind", certificate.kind().text());
+      json.writeNumberProperty("tolerance", certificate.tolerance());
       writeLog2(json, certificate.failureLog2());
       json.writeEndObject();
     }
     json.writeEndArray();
-    json.writeObjectFieldStart("construction");
+    json.writeObjectPropertyStart("construction");
     writeConstruction(plan.construction(), json);
     json.writeEndObject();
-    json.writeObjectFieldStart("queuePairs");
-    json.writeNumberField("perLink", plan.queuePairs().perLink());
-    json.writeNumberField("budget", plan.queuePairs().budget());
-    json.writeNumberField("needed", plan.queuePairs().needed(plan.graph()));
-    json.writeBooleanField("linksOnly", plan.queuePairs().linksOnly());
+    json.writeObjectPropertyStart("queuePairs");
+    json.writeNumberProperty("perLink", plan.queuePairs().perLink());
+    json.writeNumberProperty("budget", plan.queuePairs().budget());
+    json.writeNumberProperty("needed", plan.queuePairs().needed(plan.graph()));
+    json.writeBooleanProperty("linksOnly", plan.queuePairs().linksOnly());
     json.writeEndObject();
-    json.writeNumberField("messageConnections", plan.messageConnections());
+    json.writeNumberProperty("messageConnections", plan.messageConnections());
     ZoneReport report = plan.zoneReport();
     if (report != null) {
-      json.writeObjectFieldStart("zoneReport");
-      json.writeNumberField("innerEdges", report.innerEdges());
-      json.writeNumberField("neighboursInOneZoneMax", report.neighboursInOneZoneMax());
-      json.writeNumberField("neighboursInOneZoneIdeal", report.neighboursInOneZoneIdeal());
-      json.writeNumberField("lossesSurvived", report.lossesSurvived());
-      json.writeNumberField("lossesFatal", report.lossesFatal());
+      json.writeObjectPropertyStart("zoneReport");
+      json.writeNumberProperty("innerEdges", report.innerEdges());
+      json.writeNumberProperty("neighboursInOneZoneMax", report.neighboursInOneZoneMax());
+      json.writeNumberProperty("neighboursInOneZoneIdeal", report.neighboursInOneZoneIdeal());
+      json.writeNumberProperty("lossesSurvived", report.lossesSurvived());
+      json.writeNumberProperty("lossesFatal", report.lossesFatal());
       json.writeEndObject();
     }
     LossReport losses = plan.losses();
@@ -113,22 +122,18 @@ public final class PlanJson {
     }
   }
 
-  /**
-   * Writes the field {@code losses} into an object that is open already.
-   *
-   * @throws IOException if writing fails
-   */
-  public static void writeLosses(LossReport losses, JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("losses");
-    json.writeNumberField("machines", losses.machines());
-    json.writeNumberField("zones", losses.zones());
-    json.writeArrayFieldStart("rows");
+  /** Writes the field {@code losses} into an object that is open already. */
+  public static void writeLosses(LossReport losses, JsonGenerator json) {
+    json.writeObjectPropertyStart("losses");
+    json.writeNumberProperty("machines", losses.machines());
+    json.writeNumberProperty("zones", losses.zones());
+    json.writeArrayPropertyStart("rows");
     for (LossReport.Row row : losses.rows()) {
       json.writeStartObject();
-      json.writeNumberField("zones", row.zones());
-      json.writeNumberField("machines", row.machines());
-      json.writeNumberField("moreCrashes", row.crashes().tolerance());
-      json.writeStringField("certifiedBy", row.crashes().kind().text());
+      json.writeNumberProperty("zones", row.zones());
+      json.writeNumberProperty("machines", row.machines());
+      json.writeNumberProperty("moreCrashes", row.crashes().tolerance());
+      json.writeStringProperty("certifiedBy", row.crashes().kind().text());
       writeLog2(json, row.crashes().failureLog2());
       json.writeEndObject();
     }
@@ -136,30 +141,29 @@ public final class PlanJson {
     json.writeEndObject();
   }
 
-  private static void writeLog2(JsonGenerator json, double log2) throws IOException {
+  private static void writeLog2(JsonGenerator json, double log2) {
     if (log2 == Double.NEGATIVE_INFINITY) {
-      json.writeNullField("failureLog2");
+      json.writeNullProperty("failureLog2");
     } else {
-      json.writeNumberField("failureLog2", log2);
+      json.writeNumberProperty("failureLog2", log2);
     }
   }
 
-  private static void writeConstruction(Construction construction, JsonGenerator json)
-      throws IOException {
+  private static void writeConstruction(Construction construction, JsonGenerator json) {
     if (construction instanceof Construction.RandomLayers layers) {
-      json.writeStringField("family", "random-layers");
-      json.writeStringField("generator", Construction.RandomLayers.GENERATOR);
-      json.writeStringField("seed", layers.seed().hex());
-      json.writeNumberField("initialNodes", layers.initialNodes());
-      json.writeNumberField("permutations", layers.permutations());
-      json.writeNumberField("matchings", layers.matchings());
+      json.writeStringProperty("family", "random-layers");
+      json.writeStringProperty("generator", Construction.RandomLayers.GENERATOR);
+      json.writeStringProperty("seed", layers.seed().hex());
+      json.writeNumberProperty("initialNodes", layers.initialNodes());
+      json.writeNumberProperty("permutations", layers.permutations());
+      json.writeNumberProperty("matchings", layers.matchings());
       writeNumbers(json, "choices", layers.choices().stream().mapToInt(c -> c).toArray(), 0);
-      json.writeArrayFieldStart("changes");
+      json.writeArrayPropertyStart("changes");
       for (Construction.Change change : layers.changes()) {
         json.writeStartObject();
         if (change instanceof Construction.Grow grow) {
-          json.writeNumberField("grow", grow.count());
-          json.writeStringField("seed", grow.seed().hex());
+          json.writeNumberProperty("grow", grow.count());
+          json.writeStringProperty("seed", grow.seed().hex());
         } else if (change instanceof Construction.Shrink shrink) {
           writeNumbers(json, "shrink", shrink.nodes().stream().mapToInt(v -> v).toArray(), 1);
         }
@@ -167,15 +171,15 @@ public final class PlanJson {
       }
       json.writeEndArray();
     } else if (construction instanceof Construction.Polarity polarity) {
-      json.writeStringField("family", "polarity");
-      json.writeNumberField("order", polarity.order());
+      json.writeStringProperty("family", "polarity");
+      json.writeNumberProperty("order", polarity.order());
     } else {
-      json.writeStringField("family", "other");
-      json.writeStringField("name", construction.name());
+      json.writeStringProperty("family", "other");
+      json.writeStringProperty("name", construction.name());
     }
   }
 
-  private static void writeGraph(Plan plan, JsonGenerator json) throws IOException {
+  private static void writeGraph(Plan plan, JsonGenerator json) {
     if (!plan.labels().equals(PlanRequest.numbered(plan.graph().nodes()))) {
       writeTexts(json, "labels", plan.labels());
     }
@@ -184,12 +188,12 @@ public final class PlanJson {
       writeTexts(json, "zones", zones.perNode());
     }
     writeNumbers(json, "witness", plan.assessment().witness().survivors(), 1);
-    json.writeObjectFieldStart("split");
+    json.writeObjectPropertyStart("split");
     writeNumbers(json, "left", plan.assessment().split().left(), 1);
     writeNumbers(json, "right", plan.assessment().split().right(), 1);
     json.writeEndObject();
     CompactGraph graph = plan.graph();
-    json.writeArrayFieldStart("links");
+    json.writeArrayPropertyStart("links");
     for (int v = 0; v < graph.nodes(); v++) {
       for (int i = 0; i < graph.degree(v); i++) {
         int u = graph.neighbour(v, i);
@@ -202,15 +206,13 @@ public final class PlanJson {
     json.writeEndArray();
   }
 
-  private static void writeTexts(JsonGenerator json, String name, List<String> texts)
-      throws IOException {
-    json.writeFieldName(name);
+  private static void writeTexts(JsonGenerator json, String name, List<String> texts) {
+    json.writeName(name);
     json.writeArray(texts.toArray(String[]::new), 0, texts.size());
   }
 
-  private static void writeNumbers(JsonGenerator json, String name, int[] numbers, int base)
-      throws IOException {
-    json.writeArrayFieldStart(name);
+  private static void writeNumbers(JsonGenerator json, String name, int[] numbers, int base) {
+    json.writeArrayPropertyStart(name);
     for (int number : numbers) {
       json.writeNumber(number + base);
     }
@@ -229,13 +231,13 @@ public final class PlanJson {
 
   /** Reads one JSON object of any kind. */
   static JsonTree tree(Reader in) {
-    try (JsonParser parser = JSON.createParser(in)) {
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), in)) {
       return JsonTree.read(parser);
-    } catch (JsonProcessingException e) {
-      throw new BadGraphException(
-          "line " + e.getLocation().getLineNr() + ": " + e.getOriginalMessage(), e);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (JacksonIOException e) {
+      throw new UncheckedIOException(e.getCause());
+    } catch (JacksonException e) {
+      String line = e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ";
+      throw new BadGraphException(line + e.getOriginalMessage(), e);
     }
   }
 

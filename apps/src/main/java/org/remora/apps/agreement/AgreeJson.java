@@ -1,6 +1,5 @@
 package org.remora.apps.agreement;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +19,7 @@ import org.remora.checking.Display;
 import org.remora.crash.Neighbourhoods;
 import org.remora.memory.Clock;
 import org.remora.memory.Names;
+import tools.jackson.core.JsonGenerator;
 
 /** Writes the report of {@code remora agree} as one JSON object, on one line. */
 final class AgreeJson {
@@ -35,33 +35,33 @@ final class AgreeJson {
     AgreePlan plan = report.plan();
     boolean virtual = plan.backend() == AgreePlan.Backend.SIM;
     String reason = report.reason();
-    json.writeStringField("algorithm", plan.algorithm().commandName());
-    json.writeStringField("backend", Names.of(plan.backend()));
-    json.writeNumberField("processes", plan.processes());
-    json.writeNumberField("memories", plan.memories());
-    json.writeNumberField("connectionsOfMemory", Connections.most(plan));
+    json.writeStringProperty("algorithm", plan.algorithm().commandName());
+    json.writeStringProperty("backend", Names.of(plan.backend()));
+    json.writeNumberProperty("processes", plan.processes());
+    json.writeNumberProperty("memories", plan.memories());
+    json.writeNumberProperty("connectionsOfMemory", Connections.most(plan));
     Neighbourhoods graph = plan.algorithm().graph();
     if (graph != null) {
       graph(graph, json);
     }
     JsonText.write(plan.algorithm().variant(), json);
-    json.writeNumberField("seed", plan.seed());
-    json.writeObjectFieldStart("proposals");
+    json.writeNumberProperty("seed", plan.seed());
+    json.writeObjectPropertyStart("proposals");
     for (int p = 1; p <= plan.proposals().size(); p++) {
-      json.writeStringField(Integer.toString(p), plan.proposal(p).asText());
+      json.writeStringProperty(Integer.toString(p), plan.proposal(p).asText());
     }
     json.writeEndObject();
-    json.writeObjectFieldStart("decisions");
+    json.writeObjectPropertyStart("decisions");
     for (int p = 1; p <= plan.processes(); p++) {
       AgreeReport.Decision decision = report.decisions().get(p);
-      json.writeStringField(
+      json.writeStringProperty(
           Integer.toString(p), decision == null ? null : decision.value().asText());
     }
     json.writeEndObject();
     if (!plan.byzantine().isEmpty()) {
-      json.writeObjectFieldStart("byzantine");
+      json.writeObjectPropertyStart("byzantine");
       for (var behaviour : plan.byzantine().entrySet()) {
-        json.writeStringField(
+        json.writeStringProperty(
             Integer.toString(behaviour.getKey()), behaviour.getValue().commandName());
       }
       json.writeEndObject();
@@ -69,14 +69,14 @@ final class AgreeJson {
     if (plan.algorithm() instanceof AgreeAlgorithm.Byzantine) {
       paths(report, json);
     }
-    json.writeBooleanField("agreement", report.agreement());
-    json.writeBooleanField("validity", report.validity());
-    json.writeStringField("reason", reason.isEmpty() ? null : reason);
+    json.writeBooleanProperty("agreement", report.agreement());
+    json.writeBooleanProperty("validity", report.validity());
+    json.writeStringProperty("reason", reason.isEmpty() ? null : reason);
     times(
         report, "delays", virtual, nanos -> Display.decimal(nanos, (int) Clock.DELAY_NANOS), json);
     times(report, "elapsedMicros", !virtual, nanos -> Long.toString(nanos / 1_000), json);
     JsonText.write(Map.of("counts", report.costs()), json);
-    json.writeObjectFieldStart("crashed");
+    json.writeObjectPropertyStart("crashed");
     crashed("processes", report.crashedProcesses(), plan.processCrashes(), json);
     crashed("memories", report.crashedMemories(), plan.memoryCrashes(), json);
     json.writeEndObject();
@@ -93,21 +93,21 @@ final class AgreeJson {
       ends += graph.size(p) - 1;
       degree = Math.max(degree, graph.size(p) - 1);
     }
-    json.writeObjectFieldStart("graph");
-    json.writeNumberField("nodes", graph.processes());
-    json.writeNumberField("edges", ends / 2);
-    json.writeNumberField("degree", degree);
+    json.writeObjectPropertyStart("graph");
+    json.writeNumberProperty("nodes", graph.processes());
+    json.writeNumberProperty("edges", ends / 2);
+    json.writeNumberProperty("degree", degree);
     json.writeEndObject();
   }
 
   /** Writes which path decided at each process, and why processes left the fast path. */
   private static void paths(AgreeReport report, JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("paths");
+    json.writeObjectPropertyStart("paths");
     for (var entry : report.paths().entrySet()) {
       Report ran = entry.getValue();
-      json.writeObjectFieldStart(Integer.toString(entry.getKey()));
-      json.writeStringField("decidedBy", Names.of(ran.path()));
-      json.writeStringField("panic", ran.panic() == null ? null : Names.of(ran.panic()));
+      json.writeObjectPropertyStart(Integer.toString(entry.getKey()));
+      json.writeStringProperty("decidedBy", Names.of(ran.path()));
+      json.writeStringProperty("panic", ran.panic() == null ? null : Names.of(ran.panic()));
       NavigableMap<Integer, String> caught = new TreeMap<>();
       for (Finding finding : ran.findings()) {
         caught.merge(
@@ -130,11 +130,11 @@ final class AgreeJson {
       JsonGenerator json)
       throws IOException {
     if (!counted) {
-      json.writeNullField(field);
+      json.writeNullProperty(field);
       return;
     }
     boolean decided = !report.decisions().isEmpty();
-    json.writeObjectFieldStart(field);
+    json.writeObjectPropertyStart(field);
     number("first", decided ? inUnits.apply(report.firstNanos()) : null, json);
     number("last", decided ? inUnits.apply(report.lastNanos()) : null, json);
     json.writeEndObject();
@@ -142,7 +142,7 @@ final class AgreeJson {
 
   private static void number(String field, @Nullable String number, JsonGenerator json)
       throws IOException {
-    json.writeFieldName(field);
+    json.writeName(field);
     if (number == null) {
       json.writeNull();
     } else {
@@ -157,7 +157,7 @@ final class AgreeJson {
       NavigableMap<Integer, Long> times,
       JsonGenerator json)
       throws IOException {
-    json.writeObjectFieldStart(field);
+    json.writeObjectPropertyStart(field);
     for (int number : those) {
       long time = times.getOrDefault(number, 0L);
       number(Integer.toString(number), Display.decimal(time, 1_000), json);

@@ -1,7 +1,5 @@
 package org.remora.apps.agreement;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +11,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.checking.CampaignState;
 import org.remora.checking.Hunt;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Saves the progress of {@code remora campaign} in a file, so that a stopped campaign can resume.
@@ -39,16 +38,17 @@ final class CampaignFile {
     if (!Files.exists(file)) {
       return state;
     }
+    String text;
     try {
-      read(JsonText.parse(Files.readString(file)), state);
-    } catch (JsonProcessingException e) {
-      throw new BadInputException(
-          "--state: "
-              + file
-              + " is not a state file of 'remora campaign': "
-              + e.getOriginalMessage());
+      text = Files.readString(file);
     } catch (IOException e) {
       throw new BadInputException("--state: " + file + " cannot be read: " + e.getMessage());
+    }
+    try {
+      read(JsonText.parse(text), state);
+    } catch (IOException e) {
+      throw new BadInputException(
+          "--state: " + file + " is not a state file of 'remora campaign': " + e.getMessage());
     }
     return state;
   }
@@ -112,18 +112,18 @@ final class CampaignFile {
   }
 
   private static void fields(JsonGenerator object, CampaignState state) throws IOException {
-    object.writeStringField("campaign", SCHEMA);
-    object.writeArrayFieldStart("configurations");
+    object.writeStringProperty("campaign", SCHEMA);
+    object.writeArrayPropertyStart("configurations");
     for (Map.Entry<String, CampaignState.Progress> each : state.configurations().entrySet()) {
       CampaignState.Progress progress = each.getValue();
       object.writeStartObject();
-      object.writeStringField("options", each.getKey());
-      object.writeNumberField("next", progress.next());
-      object.writeNumberField("runs", progress.sum().runs());
-      object.writeNumberField("decided", progress.sum().decided());
-      object.writeNumberField("aborted", progress.sum().aborted());
-      object.writeNumberField("eventsMax", progress.sum().eventsMax());
-      object.writeNumberField("violations", progress.violations());
+      object.writeStringProperty("options", each.getKey());
+      object.writeNumberProperty("next", progress.next());
+      object.writeNumberProperty("runs", progress.sum().runs());
+      object.writeNumberProperty("decided", progress.sum().decided());
+      object.writeNumberProperty("aborted", progress.sum().aborted());
+      object.writeNumberProperty("eventsMax", progress.sum().eventsMax());
+      object.writeNumberProperty("violations", progress.violations());
       JsonText.write(Map.of("failures", progress.failures()), object);
       object.writeEndObject();
     }

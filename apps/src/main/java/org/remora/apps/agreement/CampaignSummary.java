@@ -106,20 +106,20 @@ record CampaignSummary(Map<String, Row> algorithms, List<Failed> failures) {
 
   String json() throws IOException {
     return JsonText.line(object -> {
-      object.writeNumberField(
+      object.writeNumberProperty(
           "runs", algorithms.values().stream().mapToLong(row -> row.sum.runs()).sum());
-      object.writeNumberField("violations", violations());
-      object.writeArrayFieldStart("algorithms");
+      object.writeNumberProperty("violations", violations());
+      object.writeArrayPropertyStart("algorithms");
       for (Map.Entry<String, Row> each : algorithms.entrySet()) {
         Row row = each.getValue();
         object.writeStartObject();
-        object.writeStringField("algorithm", each.getKey());
-        object.writeNumberField("configurations", row.configurations);
-        object.writeNumberField("runs", row.sum.runs());
-        object.writeNumberField("decided", row.sum.decided());
-        object.writeNumberField("aborted", row.sum.aborted());
-        object.writeNumberField("eventsMax", row.sum.eventsMax());
-        object.writeNumberField("violations", row.violations);
+        object.writeStringProperty("algorithm", each.getKey());
+        object.writeNumberProperty("configurations", row.configurations);
+        object.writeNumberProperty("runs", row.sum.runs());
+        object.writeNumberProperty("decided", row.sum.decided());
+        object.writeNumberProperty("aborted", row.sum.aborted());
+        object.writeNumberProperty("eventsMax", row.sum.eventsMax());
+        object.writeNumberProperty("violations", row.violations);
         object.writeEndObject();
       }
       object.writeEndArray();
@@ -128,12 +128,12 @@ record CampaignSummary(Map<String, Row> algorithms, List<Failed> failures) {
           "failures",
           failures,
           failed -> {
-            object.writeStringField("options", failed.options);
-            object.writeNumberField("seed", failed.failure.seed());
-            object.writeStringField("property", failed.failure.property());
-            object.writeStringField("schedule", failed.failure.schedule());
-            object.writeStringField("command", failed.command());
-            object.writeStringField("replay", failed.replay());
+            object.writeStringProperty("options", failed.options);
+            object.writeNumberProperty("seed", failed.failure.seed());
+            object.writeStringProperty("property", failed.failure.property());
+            object.writeStringProperty("schedule", failed.failure.schedule());
+            object.writeStringProperty("command", failed.command());
+            object.writeStringProperty("replay", failed.replay());
           });
     });
   }

@@ -1,6 +1,5 @@
 package org.remora.apps.agreement;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.function.Function;
@@ -8,6 +7,7 @@ import org.remora.checking.Excuses;
 import org.remora.checking.Excuses.Kind;
 import org.remora.checking.Excuses.Share;
 import org.remora.memory.Names;
+import tools.jackson.core.JsonGenerator;
 
 /** Reports the runs of the crash log that {@code remora check} has excused. */
 final class ExcusesReport {
@@ -36,7 +36,7 @@ final class ExcusesReport {
 
   /** Writes the field {@code excuses}, with all kinds. */
   static void write(Excuses excuses, JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("excuses");
+    json.writeObjectPropertyStart("excuses");
     write("all", excuses.all(), json);
     write("withDisks", excuses.withDisks(), json);
     write("withRollback", excuses.withRollback(), json);
@@ -44,12 +44,12 @@ final class ExcusesReport {
   }
 
   private static void write(String name, Share share, JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart(name);
-    json.writeNumberField("runs", share.runs());
-    json.writeNumberField("excused", share.excused());
-    json.writeObjectFieldStart("kinds");
+    json.writeObjectPropertyStart(name);
+    json.writeNumberProperty("runs", share.runs());
+    json.writeNumberProperty("excused", share.excused());
+    json.writeObjectPropertyStart("kinds");
     for (Kind kind : Kind.values()) {
-      json.writeNumberField(Names.of(kind), share.excused(kind));
+      json.writeNumberProperty(Names.of(kind), share.excused(kind));
     }
     json.writeEndObject();
     json.writeEndObject();

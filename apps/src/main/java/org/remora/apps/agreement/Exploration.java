@@ -1,8 +1,8 @@
 package org.remora.apps.agreement;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.Collections;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +17,7 @@ import org.remora.sim.TraceEvent;
 import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Implements {@code remora check --exhaustive}: explores every execution of an algorithm with a few
@@ -76,9 +77,9 @@ record Exploration(
       out.print(
           JsonText.line(object -> {
             writeWorld(object);
-            object.writeNumberField("violations", holds ? 0 : 1);
-            object.writeStringField("property", holds ? null : again.property());
-            object.writeStringField("schedule", again.schedule());
+            object.writeNumberProperty("violations", holds ? 0 : 1);
+            object.writeStringProperty("property", holds ? null : again.property());
+            object.writeStringProperty("schedule", again.schedule());
           }));
     } else {
       out.println(holds ? "no violation" : again.property() + " is violated");
@@ -132,27 +133,27 @@ record Exploration(
   private String json(Report report) throws IOException {
     return JsonText.line(object -> {
       writeWorld(object);
-      object.writeObjectField("retries", retries);
-      object.writeNumberField("states", report.states());
-      object.writeNumberField("transitions", report.transitions());
-      object.writeNumberField("revisits", report.revisits());
-      object.writeNumberField("schedules", report.schedules());
-      object.writeNumberField("peakBytes", report.peakBytes());
-      object.writeBooleanField("exhausted", report.exhausted());
-      object.writeNumberField("violations", report.violation().isPresent() ? 1 : 0);
-      object.writeStringField(
+      JsonText.write(Collections.singletonMap("retries", retries), object);
+      object.writeNumberProperty("states", report.states());
+      object.writeNumberProperty("transitions", report.transitions());
+      object.writeNumberProperty("revisits", report.revisits());
+      object.writeNumberProperty("schedules", report.schedules());
+      object.writeNumberProperty("peakBytes", report.peakBytes());
+      object.writeBooleanProperty("exhausted", report.exhausted());
+      object.writeNumberProperty("violations", report.violation().isPresent() ? 1 : 0);
+      object.writeStringProperty(
           "property", report.violation().map(Counterexample::property).orElse(null));
-      object.writeStringField(
+      object.writeStringProperty(
           "schedule", report.violation().map(Counterexample::schedule).orElse(null));
-      object.writeNumberField("seconds", Math.round(report.nanos() / 1e6) / 1e3);
+      object.writeNumberProperty("seconds", Math.round(report.nanos() / 1e6) / 1e3);
     });
   }
 
   private void writeWorld(JsonGenerator object) throws IOException {
-    object.writeStringField("algorithm", world.name());
-    object.writeStringField("mutation", mutation);
-    object.writeNumberField("processes", world.processes());
-    object.writeNumberField("memories", world.memories());
+    object.writeStringProperty("algorithm", world.name());
+    object.writeStringProperty("mutation", mutation);
+    object.writeNumberProperty("processes", world.processes());
+    object.writeNumberProperty("memories", world.memories());
   }
 
   private void draw(Explorer explorer, Counterexample example) {

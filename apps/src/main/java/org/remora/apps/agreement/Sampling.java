@@ -2,6 +2,7 @@ package org.remora.apps.agreement;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.Collections;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.text.JsonText;
@@ -64,18 +65,21 @@ record Sampling(
     if (json) {
       out.print(
           JsonText.line(object -> {
-            object.writeStringField("algorithm", hunt.algorithm());
-            object.writeStringField("mutation", hunt.mutation());
-            object.writeNumberField("runs", sample.runs());
-            object.writeNumberField("violations", failure.isEmpty() ? 0 : 1);
-            object.writeNumberField("decided", sample.decided());
-            object.writeNumberField("aborted", sample.aborted());
-            object.writeStringField("property", failure.map(Hunt.Failure::property).orElse(null));
-            object.writeObjectField("seed", failure.map(Hunt.Failure::seed).orElse(null));
-            object.writeStringField("schedule", shrunk == null ? null : shrunk.toString());
-            object.writeNumberField("seconds", seconds);
-            object.writeNumberField("liarHeard", seen.liarHeard());
-            object.writeNumberField("restarted", seen.restarted());
+            object.writeStringProperty("algorithm", hunt.algorithm());
+            object.writeStringProperty("mutation", hunt.mutation());
+            object.writeNumberProperty("runs", sample.runs());
+            object.writeNumberProperty("violations", failure.isEmpty() ? 0 : 1);
+            object.writeNumberProperty("decided", sample.decided());
+            object.writeNumberProperty("aborted", sample.aborted());
+            object.writeStringProperty(
+                "property", failure.map(Hunt.Failure::property).orElse(null));
+            JsonText.write(
+                Collections.singletonMap("seed", failure.map(Hunt.Failure::seed).orElse(null)),
+                object);
+            object.writeStringProperty("schedule", shrunk == null ? null : shrunk.toString());
+            object.writeNumberProperty("seconds", seconds);
+            object.writeNumberProperty("liarHeard", seen.liarHeard());
+            object.writeNumberProperty("restarted", seen.restarted());
             if (hunt instanceof LogHunt) {
               ExcusesReport.write(sample.excuses(), object);
             }
@@ -114,12 +118,12 @@ record Sampling(
     if (json) {
       out.print(
           JsonText.line(object -> {
-            object.writeStringField("algorithm", hunt.algorithm());
-            object.writeStringField("mutation", hunt.mutation());
-            object.writeNumberField("runs", 1);
-            object.writeNumberField("violations", violation.isEmpty() ? 0 : 1);
-            object.writeStringField("property", violation.isEmpty() ? null : violation);
-            object.writeStringField("schedule", plan.toString());
+            object.writeStringProperty("algorithm", hunt.algorithm());
+            object.writeStringProperty("mutation", hunt.mutation());
+            object.writeNumberProperty("runs", 1);
+            object.writeNumberProperty("violations", violation.isEmpty() ? 0 : 1);
+            object.writeStringProperty("property", violation.isEmpty() ? null : violation);
+            object.writeStringProperty("schedule", plan.toString());
           }));
     } else {
       out.println(violation.isEmpty() ? "no violation" : violation);

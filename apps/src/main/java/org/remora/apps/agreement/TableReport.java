@@ -1,9 +1,9 @@
 package org.remora.apps.agreement;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +16,7 @@ import org.remora.checking.Column;
 import org.remora.checking.Evidence;
 import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Formats the measurements of the {@code remora table} command as text and as JSON. The report has
@@ -189,20 +190,20 @@ record TableReport(
 
   String json() throws IOException {
     return JsonText.line(object -> {
-      object.writeNumberField("seed", seed);
-      object.writeBooleanField("holds", holds());
+      object.writeNumberProperty("seed", seed);
+      object.writeBooleanProperty("holds", holds());
       JsonArrays.objects(object, "rows", rows, row -> json(row, object));
       JsonArrays.objects(object, "columns", columns, column -> json(column, object));
       JsonArrays.objects(object, "logs", logs, log -> json(log, object));
-      object.writeNumberField("seconds", Math.round(seconds * 1e3) / 1e3);
+      object.writeNumberProperty("seconds", Math.round(seconds * 1e3) / 1e3);
     });
   }
 
   private void json(Measurement row, JsonGenerator object) throws IOException {
-    object.writeStringField("algorithm", row.claim().algorithm());
-    object.writeNumberField("processes", Measurement.PROCESSES);
-    object.writeNumberField("memories", !row.claim().usesMemories() ? 0 : Measurement.MEMORIES);
-    object.writeStringField("faults", row.claim().byzantine() ? "byzantine" : "crash");
+    object.writeStringProperty("algorithm", row.claim().algorithm());
+    object.writeNumberProperty("processes", Measurement.PROCESSES);
+    object.writeNumberProperty("memories", !row.claim().usesMemories() ? 0 : Measurement.MEMORIES);
+    object.writeStringProperty("faults", row.claim().byzantine() ? "byzantine" : "crash");
     bound(
         row.claim().byzantine() ? "byzantineProcesses" : "processCrashes",
         row.processes(),
@@ -213,50 +214,52 @@ record TableReport(
     if (!row.claim().byzantine()) {
       bound("byzantineProcesses", row.byzantine(), Measurement.PROCESSES, object);
     }
-    object.writeBooleanField("mayLeave", row.claim().byzantine() && mayLeave(row));
-    object.writeNumberField("delays", number(row.delaysMin()));
-    object.writeNumberField("delaysMax", number(row.delaysMax()));
-    object.writeBooleanField("beyondBoundDisagrees", row.forced() != null);
+    object.writeBooleanProperty("mayLeave", row.claim().byzantine() && mayLeave(row));
+    object.writeNumberProperty("delays", number(row.delaysMin()));
+    object.writeNumberProperty("delaysMax", number(row.delaysMax()));
+    object.writeBooleanProperty("beyondBoundDisagrees", row.forced() != null);
     if (row.explored() != null) {
-      object.writeNumberField("statesExplored", row.explored().states());
-      object.writeBooleanField("exhausted", row.explored().exhausted());
+      object.writeNumberProperty("statesExplored", row.explored().states());
+      object.writeBooleanProperty("exhausted", row.explored().exhausted());
     }
-    object.writeBooleanField("holds", row.holds());
+    object.writeBooleanProperty("holds", row.holds());
     evidence(row.evidence(), object);
   }
 
   private static void json(LogCost log, JsonGenerator object) throws IOException {
-    object.writeStringField("log", log.log());
-    object.writeNumberField("replicas", log.replicas());
-    object.writeNumberField("memories", log.memories());
-    object.writeNumberField("delays", number(log.delays()));
-    object.writeNumberField("messages", log.messages());
-    object.writeNumberField("writes", log.writes());
-    object.writeNumberField("signatures", log.signatures());
-    object.writeNumberField("verifications", log.verifications());
+    object.writeStringProperty("log", log.log());
+    object.writeNumberProperty("replicas", log.replicas());
+    object.writeNumberProperty("memories", log.memories());
+    object.writeNumberProperty("delays", number(log.delays()));
+    object.writeNumberProperty("messages", log.messages());
+    object.writeNumberProperty("writes", log.writes());
+    object.writeNumberProperty("signatures", log.signatures());
+    object.writeNumberProperty("verifications", log.verifications());
   }
 
   private void json(Column column, JsonGenerator object) throws IOException {
     Measurement byzantine = column.forByzantine();
-    object.writeStringField("column", column.name());
-    object.writeStringField("algorithm", column.forCrashes().claim().algorithm());
-    object.writeStringField(
+    object.writeStringProperty("column", column.name());
+    object.writeStringProperty("algorithm", column.forCrashes().claim().algorithm());
+    object.writeStringProperty(
         "byzantineAlgorithm", byzantine == null ? null : byzantine.claim().algorithm());
-    object.writeStringField("crashTolerance", column.crashTolerance());
-    object.writeStringField("byzantineTolerance", column.byzantineTolerance());
-    object.writeNumberField("roundTrips", number(column.forCrashes().delaysMin() / 2));
-    object.writeObjectField(
-        "byzantineRoundTrips", byzantine == null ? null : number(byzantine.delaysMin() / 2));
+    object.writeStringProperty("crashTolerance", column.crashTolerance());
+    object.writeStringProperty("byzantineTolerance", column.byzantineTolerance());
+    object.writeNumberProperty("roundTrips", number(column.forCrashes().delaysMin() / 2));
+    JsonText.write(
+        Collections.singletonMap(
+            "byzantineRoundTrips", byzantine == null ? null : number(byzantine.delaysMin() / 2)),
+        object);
     JsonArrays.objects(
         object,
         "scale",
         column.scale().sizes(),
         size -> {
-          object.writeNumberField("processes", size.processes());
-          object.writeNumberField("connectionsOfMemory", size.connections());
-          object.writeNumberField("delays", number(size.agreed().delays()));
+          object.writeNumberProperty("processes", size.processes());
+          object.writeNumberProperty("connectionsOfMemory", size.connections());
+          object.writeNumberProperty("delays", number(size.agreed().delays()));
         });
-    object.writeBooleanField("holds", column.holds());
+    object.writeBooleanProperty("holds", column.holds());
     evidence(column.evidence(), object);
   }
 
@@ -269,9 +272,9 @@ record TableReport(
         "evidence",
         all,
         each -> {
-          object.writeStringField("shows", each.shows());
-          object.writeStringField("command", CommandLineText.line(each.command()));
-          object.writeNumberField("exitCode", each.holds() ? ExitCode.HOLDS : ExitCode.FAILS);
+          object.writeStringProperty("shows", each.shows());
+          object.writeStringProperty("command", CommandLineText.line(each.command()));
+          object.writeNumberProperty("exitCode", each.holds() ? ExitCode.HOLDS : ExitCode.FAILS);
         });
   }
 
@@ -279,11 +282,11 @@ record TableReport(
   private static void bound(String field, @Nullable Bound bound, int size, JsonGenerator object)
       throws IOException {
     if (bound == null) {
-      object.writeNullField(field);
+      object.writeNullProperty(field);
       return;
     }
-    object.writeObjectFieldStart(field);
-    object.writeStringField("formula", bound.formula());
+    object.writeObjectPropertyStart(field);
+    object.writeStringProperty("formula", bound.formula());
     Bound.Point at = bound.at(size);
     if (at != null) {
       point(at, object);
@@ -293,15 +296,15 @@ record TableReport(
         "sizes",
         bound.points(),
         point -> {
-          object.writeNumberField("size", point.size());
+          object.writeNumberProperty("size", point.size());
           point(point, object);
         });
     object.writeEndObject();
   }
 
   private static void point(Bound.Point point, JsonGenerator object) throws IOException {
-    object.writeNumberField("survived", point.survived());
-    object.writeObjectField("refused", point.refused());
+    object.writeNumberProperty("survived", point.survived());
+    JsonText.write(Collections.singletonMap("refused", point.refused()), object);
   }
 
   private static BigDecimal number(double number) {

@@ -203,34 +203,34 @@ final class BenchResult {
   /** The result as one JSON object. */
   String json() {
     return JsonText.object(generator -> {
-      generator.writeStringField("java", System.getProperty("java.runtime.version"));
-      generator.writeStringField("os", System.getProperty("os.name"));
-      generator.writeNumberField("cores", Runtime.getRuntime().availableProcessors());
-      generator.writeArrayFieldStart("rows");
+      generator.writeStringProperty("java", System.getProperty("java.runtime.version"));
+      generator.writeStringProperty("os", System.getProperty("os.name"));
+      generator.writeNumberProperty("cores", Runtime.getRuntime().availableProcessors());
+      generator.writeArrayPropertyStart("rows");
       for (Row row : rows) {
         Step step = row.median.step();
         generator.writeStartObject();
-        generator.writeStringField("name", row.contender.name());
-        generator.writeStringField("path", row.contender.path());
-        generator.writeNumberField("outstanding", step.outstanding());
-        generator.writeNumberField("bytes", step.bytes());
-        generator.writeStringField("operation", Names.of(step.operation()));
-        generator.writeNumberField("rate", step.rate());
-        generator.writeNumberField("p50Micros", row.median.p50());
-        generator.writeNumberField("p50MicrosMin", row.p50.getMin());
-        generator.writeNumberField("p50MicrosMax", row.p50.getMax());
-        generator.writeNumberField("p99Micros", row.median.p99());
-        generator.writeNumberField("p999Micros", row.median.p999());
-        generator.writeNumberField("maxMicros", row.median.max());
-        generator.writeNumberField("perSecond", row.median.perSecond());
-        generator.writeNumberField("perSecondMin", row.perSecond.getMin());
-        generator.writeNumberField("perSecondMax", row.perSecond.getMax());
-        generator.writeNumberField("failed", row.median.failed());
-        generator.writeNumberField("diskBytesPerCommand", row.median.diskBytes());
-        generator.writeNumberField("residentBytes", row.median.residentBytes());
+        generator.writeStringProperty("name", row.contender.name());
+        generator.writeStringProperty("path", row.contender.path());
+        generator.writeNumberProperty("outstanding", step.outstanding());
+        generator.writeNumberProperty("bytes", step.bytes());
+        generator.writeStringProperty("operation", Names.of(step.operation()));
+        generator.writeNumberProperty("rate", step.rate());
+        generator.writeNumberProperty("p50Micros", row.median.p50());
+        generator.writeNumberProperty("p50MicrosMin", row.p50.getMin());
+        generator.writeNumberProperty("p50MicrosMax", row.p50.getMax());
+        generator.writeNumberProperty("p99Micros", row.median.p99());
+        generator.writeNumberProperty("p999Micros", row.median.p999());
+        generator.writeNumberProperty("maxMicros", row.median.max());
+        generator.writeNumberProperty("perSecond", row.median.perSecond());
+        generator.writeNumberProperty("perSecondMin", row.perSecond.getMin());
+        generator.writeNumberProperty("perSecondMax", row.perSecond.getMax());
+        generator.writeNumberProperty("failed", row.median.failed());
+        generator.writeNumberProperty("diskBytesPerCommand", row.median.diskBytes());
+        generator.writeNumberProperty("residentBytes", row.median.residentBytes());
         if (row.median.upkeep().known()) {
-          generator.writeNumberField("compactions", row.median.upkeep().compactions());
-          generator.writeNumberField("snapshots", row.median.upkeep().snapshots());
+          generator.writeNumberProperty("compactions", row.median.upkeep().compactions());
+          generator.writeNumberProperty("snapshots", row.median.upkeep().snapshots());
         }
         generator.writeEndObject();
       }
@@ -240,8 +240,8 @@ final class BenchResult {
           "warmUps",
           warmUps.entrySet(),
           warmUp -> {
-            generator.writeStringField("name", warmUp.getKey().name());
-            generator.writeNumberField("stepSeconds", Run.WARM_UP_STEP_SECONDS);
+            generator.writeStringProperty("name", warmUp.getKey().name());
+            generator.writeNumberProperty("stepSeconds", Run.WARM_UP_STEP_SECONDS);
             JsonText.write(Map.of("perSecond", warmUp.getValue()), generator);
           });
       JsonArrays.strings(generator, "failures", failures);

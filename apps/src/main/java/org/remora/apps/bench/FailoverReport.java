@@ -67,21 +67,21 @@ record FailoverReport(List<Failover> failovers, long termsAtStart) {
   /** The report as one JSON object, with each failover. */
   String json() {
     return JsonText.object(generator -> {
-      generator.writeNumberField("kills", failovers.size());
-      generator.writeNumberField("termsAtStart", termsAtStart);
+      generator.writeNumberProperty("kills", failovers.size());
+      generator.writeNumberProperty("termsAtStart", termsAtStart);
       double[] total = millis(Failover::total);
-      generator.writeNumberField("medianMillis", at(total, 0.5));
-      generator.writeNumberField("maxMillis", total[total.length - 1]);
-      generator.writeNumberField("detectionMedianMillis", at(millis(Failover::detection), 0.5));
-      generator.writeNumberField("takeoverMedianMillis", at(millis(Failover::takeover), 0.5));
+      generator.writeNumberProperty("medianMillis", at(total, 0.5));
+      generator.writeNumberProperty("maxMillis", total[total.length - 1]);
+      generator.writeNumberProperty("detectionMedianMillis", at(millis(Failover::detection), 0.5));
+      generator.writeNumberProperty("takeoverMedianMillis", at(millis(Failover::takeover), 0.5));
       JsonArrays.objects(
           generator,
           "failovers",
           failovers,
           each -> {
-            generator.writeNumberField("detectionMillis", each.detection() / 1e6);
-            generator.writeNumberField("takeoverMillis", each.takeover() / 1e6);
-            generator.writeNumberField("patiencePeriods", each.patience());
+            generator.writeNumberProperty("detectionMillis", each.detection() / 1e6);
+            generator.writeNumberProperty("takeoverMillis", each.takeover() / 1e6);
+            generator.writeNumberProperty("patiencePeriods", each.patience());
           });
     });
   }

@@ -1,10 +1,10 @@
 package org.remora.apps.common;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
 import org.remora.admin.text.JsonText;
+import tools.jackson.core.JsonGenerator;
 
 /** Writes arrays into an open JSON object. */
 public final class JsonArrays {
@@ -29,7 +29,7 @@ public final class JsonArrays {
   /** Writes a field with one object for each element. */
   public static <T> void objects(
       JsonGenerator object, String field, Iterable<T> all, Element<T> fields) throws IOException {
-    object.writeArrayFieldStart(field);
+    object.writeArrayPropertyStart(field);
     for (T element : all) {
       object.writeStartObject();
       fields.write(element);

@@ -375,13 +375,13 @@ public final class CoordinationCommand extends Subcommand {
     if (json) {
       return JsonText.object(object -> {
         if (learner == null) {
-          object.writeNumberField("replica", member.number());
+          object.writeNumberProperty("replica", member.number());
         } else {
-          object.writeStringField("learner", learner);
+          object.writeStringProperty("learner", learner);
         }
-        object.writeStringField("clients", at);
+        object.writeStringProperty("clients", at);
         if (port.isPresent()) {
-          object.writeStringField("admin", port.get());
+          object.writeStringProperty("admin", port.get());
         }
       });
     } else if (group != null) {

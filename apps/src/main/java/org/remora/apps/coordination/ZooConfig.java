@@ -175,12 +175,12 @@ final class ZooConfig implements SettingSource {
           "settings",
           answers(),
           answer -> {
-            object.writeStringField("name", answer.name());
-            object.writeStringField("use", answer.use().text);
-            object.writeStringField("reason", answer.reason());
+            object.writeStringProperty("name", answer.name());
+            object.writeStringProperty("use", answer.use().text);
+            object.writeStringProperty("reason", answer.reason());
           });
       if (last != null) {
-        object.writeStringField("lastTransaction", last);
+        object.writeStringProperty("lastTransaction", last);
       }
     });
   }

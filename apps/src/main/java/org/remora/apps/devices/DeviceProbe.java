@@ -112,7 +112,7 @@ final class DeviceProbe {
 
   private static String json(List<CardProbe.Check> checks, boolean holds) {
     return JsonText.object(object -> {
-      object.writeBooleanField("holds", holds);
+      object.writeBooleanProperty("holds", holds);
       JsonText.write(Map.of("checks", checks), object);
     });
   }

@@ -1,6 +1,5 @@
 package org.remora.apps.devices;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
@@ -16,6 +15,7 @@ import org.remora.verbs.Readiness;
 import org.remora.verbs.nic.Device;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * The {@code remora devices} command: shows what this machine offers for RDMA, and what is missing.
@@ -136,8 +136,8 @@ public final class DevicesCommand extends Subcommand {
 
   private static String json(Readiness readiness) {
     return JsonText.object(object -> {
-      object.writeBooleanField("ready", readiness.problems().isEmpty());
-      object.writeNumberField("lockableBytes", readiness.lockableBytes());
+      object.writeBooleanProperty("ready", readiness.problems().isEmpty());
+      object.writeNumberProperty("lockableBytes", readiness.lockableBytes());
       JsonArrays.objects(object, "devices", readiness.devices(), device -> write(device, object));
       JsonText.write(Map.of("problems", readiness.problems()), object);
       JsonText.write(Map.of("notes", readiness.advice()), object);
@@ -145,22 +145,22 @@ public final class DevicesCommand extends Subcommand {
   }
 
   private static void write(Device device, JsonGenerator generator) throws IOException {
-    generator.writeStringField("name", device.name());
-    generator.writeNumberField("queuePairsMax", device.queuePairsMax());
-    generator.writeNumberField("memoryRegionsMax", device.memoryRegionsMax());
-    generator.writeNumberField("registeredBytesMax", device.registeredBytesMax());
-    generator.writeNumberField("readsMax", device.readsMax());
-    generator.writeBooleanField("atomics", device.atomics());
-    generator.writeBooleanField("memoryWindows", device.windows());
+    generator.writeStringProperty("name", device.name());
+    generator.writeNumberProperty("queuePairsMax", device.queuePairsMax());
+    generator.writeNumberProperty("memoryRegionsMax", device.memoryRegionsMax());
+    generator.writeNumberProperty("registeredBytesMax", device.registeredBytesMax());
+    generator.writeNumberProperty("readsMax", device.readsMax());
+    generator.writeBooleanProperty("atomics", device.atomics());
+    generator.writeBooleanProperty("memoryWindows", device.windows());
     JsonArrays.objects(
         generator,
         "ports",
         device.ports(),
         port -> {
-          generator.writeNumberField("number", port.number());
-          generator.writeBooleanField("active", port.active());
-          generator.writeBooleanField("ethernet", port.ethernet());
-          generator.writeNumberField("mtu", port.mtu());
+          generator.writeNumberProperty("number", port.number());
+          generator.writeBooleanProperty("active", port.active());
+          generator.writeBooleanProperty("ethernet", port.ethernet());
+          generator.writeNumberProperty("mtu", port.mtu());
           JsonArrays.strings(generator, "addresses", port.addresses());
         });
   }

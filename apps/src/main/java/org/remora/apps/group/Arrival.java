@@ -139,11 +139,11 @@ final class Arrival {
     Optional<String> lack = watch(parent, group, seat, kind == Kind.ADDED);
     parent.print(
         object -> {
-          object.writeNumberField("machine", number);
-          object.writeStringField("name", machine);
+          object.writeNumberProperty("machine", number);
+          object.writeStringProperty("name", machine);
           JsonArrays.strings(object, "files", files);
-          object.writeStringField("command", command);
-          object.writeBooleanField("ready", lack.isEmpty());
+          object.writeStringProperty("command", command);
+          object.writeBooleanProperty("ready", lack.isEmpty());
         },
         "Machine "
             + machine

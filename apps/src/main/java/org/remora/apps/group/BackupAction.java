@@ -200,17 +200,17 @@ final class BackupAction implements Callable<Integer> {
         fromSurvivor || (report != null && Procedures.of(parent.group()).mayLackLater(report));
     return parent.print(
         object -> {
-          object.writeStringField("file", target.toString());
-          object.writeStringField("log", backup.log());
-          object.writeNumberField("entry", backup.number());
+          object.writeStringProperty("file", target.toString());
+          object.writeStringProperty("log", backup.log());
+          object.writeNumberProperty("entry", backup.number());
           if (keys.isPresent()) {
-            object.writeNumberField("keys", keys.get());
+            object.writeNumberProperty("keys", keys.get());
           }
-          object.writeNumberField("bytes", backup.bytes());
-          object.writeBooleanField("mayLackLater", mayLackLater);
+          object.writeNumberProperty("bytes", backup.bytes());
+          object.writeBooleanProperty("mayLackLater", mayLackLater);
           if (report != null) {
-            object.writeBooleanField("hasMore", report.hasMore());
-            object.writeNumberField("unread", report.unread());
+            object.writeBooleanProperty("hasMore", report.hasMore());
+            object.writeNumberProperty("unread", report.unread());
             JsonArrays.strings(object, "notes", report.notes());
           }
         },

@@ -298,8 +298,8 @@ public final class ClientCommand implements Runnable {
   private int changed(StoreClient.Changed changed) {
     if (json) {
       print(object -> {
-        object.writeBooleanField("done", changed.done());
-        object.writeStringField("before", changed.before());
+        object.writeBooleanProperty("done", changed.done());
+        object.writeStringProperty("before", changed.before());
       });
     } else if (!changed.done()) {
       out()
@@ -331,7 +331,7 @@ public final class ClientCommand implements Runnable {
     return askForKey(client -> {
       Optional<String> found = client.get(key);
       if (json) {
-        print(object -> object.writeStringField("value", found.orElse(null)));
+        print(object -> object.writeStringProperty("value", found.orElse(null)));
       } else {
         found.ifPresentOrElse(
             out()::println, () -> err().println("remora client: no value for " + key));
@@ -359,7 +359,7 @@ public final class ClientCommand implements Runnable {
   }
 
   private int deleted(long keys) {
-    return print(object -> object.writeNumberField("deleted", keys), "keys deleted: " + keys);
+    return print(object -> object.writeNumberProperty("deleted", keys), "keys deleted: " + keys);
   }
 
   @Command(
@@ -399,7 +399,7 @@ public final class ClientCommand implements Runnable {
       return answered(() -> {
         Path state = handOver.run(file, client, timeout());
         return print(
-            object -> object.writeStringField("state", state.toString()),
+            object -> object.writeStringProperty("state", state.toString()),
             "This group has permanently stopped accepting commands, and its final state"
                 + " is saved. Copy the file "
                 + state
@@ -475,7 +475,8 @@ public final class ClientCommand implements Runnable {
 
   private int told(boolean changed) {
     return print(
-        object -> object.writeBooleanField("changed", changed), changed ? "changed" : "no change");
+        object -> object.writeBooleanProperty("changed", changed),
+        changed ? "changed" : "no change");
   }
 
   @Command(
@@ -569,9 +570,9 @@ public final class ClientCommand implements Runnable {
     boolean accepted = yes && lost && silent.isEmpty();
     if (json) {
       print(object -> {
-        object.writeBooleanField("accepted", accepted);
-        object.writeNumberField("entry", report.newest());
-        object.writeNumberField("from", report.source());
+        object.writeBooleanProperty("accepted", accepted);
+        object.writeNumberProperty("entry", report.newest());
+        object.writeNumberProperty("from", report.source());
         LossJson.write(report, object);
         LossJson.write("noAnswer", silent, object);
       });
@@ -601,7 +602,7 @@ public final class ClientCommand implements Runnable {
           "there is no token to print, because this group uses certificates: HTTP clients"
               + " authenticate with client.crt and client.key, or with client.p12");
     }
-    return print(object -> object.writeStringField("token", token), token);
+    return print(object -> object.writeStringProperty("token", token), token);
   }
 
   @Command(

@@ -168,8 +168,8 @@ final class ClientKeys {
                   "added",
                   added.entrySet(),
                   each -> {
-                    object.writeNumberField("client", each.getKey());
-                    object.writeStringField("file", each.getValue().toString());
+                    object.writeNumberProperty("client", each.getKey());
+                    object.writeStringProperty("file", each.getValue().toString());
                   }),
           lines(added, (number, file) -> "client " + number + " has the key " + file));
     }
@@ -197,7 +197,7 @@ final class ClientKeys {
         throws AdminException, InterruptedException {
       administrator.removeClient(removed);
       return parent.print(
-          object -> object.writeNumberField("removed", removed),
+          object -> object.writeNumberProperty("removed", removed),
           "client " + removed + " is removed");
     }
   }
@@ -253,8 +253,8 @@ final class ClientKeys {
       }
       return parent.print(
           object -> {
-            object.writeNumberField("client", changed);
-            object.writeStringField("file", file.toString());
+            object.writeNumberProperty("client", changed);
+            object.writeStringProperty("file", file.toString());
           },
           "client " + changed + " has the key " + file);
     }
@@ -272,9 +272,9 @@ final class ClientKeys {
       SortedMap<Integer, PublicKey> clients = administrator.clients();
       return parent.print(
           object -> {
-            object.writeObjectFieldStart("clients");
+            object.writeObjectPropertyStart("clients");
             for (Map.Entry<Integer, PublicKey> each : clients.entrySet()) {
-              object.writeStringField(each.getKey().toString(), each.getValue().toString());
+              object.writeStringProperty(each.getKey().toString(), each.getValue().toString());
             }
             object.writeEndObject();
           },

@@ -1,6 +1,5 @@
 package org.remora.apps.group;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +11,7 @@ import org.remora.admin.signed.SignedRoutes;
 import org.remora.admin.text.JsonText;
 import org.remora.group.Group;
 import org.remora.memory.ProcessSet;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * The result of {@code remora client status}.
@@ -70,9 +70,10 @@ record GroupStatus(
   private static String noAnswer(int replica, String why) {
     boolean waits = why.startsWith(SignedRoutes.WAITING);
     return JsonText.object(object -> {
-      object.writeNumberField("replica", replica);
-      object.writeStringField("health", waits ? "WAITING" : "NO_ANSWER");
-      object.writeStringField("detail", waits ? why.substring(SignedRoutes.WAITING.length()) : why);
+      object.writeNumberProperty("replica", replica);
+      object.writeStringProperty("health", waits ? "WAITING" : "NO_ANSWER");
+      object.writeStringProperty(
+          "detail", waits ? why.substring(SignedRoutes.WAITING.length()) : why);
     });
   }
 
@@ -85,7 +86,7 @@ record GroupStatus(
 
   /** Writes everything into an open object. */
   void write(JsonGenerator object) throws IOException {
-    object.writeArrayFieldStart("replicas");
+    object.writeArrayPropertyStart("replicas");
     for (String each : replicas) {
       object.writeRawValue(each);
     }

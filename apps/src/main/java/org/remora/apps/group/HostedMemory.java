@@ -1,11 +1,11 @@
 package org.remora.apps.group;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import org.remora.admin.text.JsonText;
 import org.remora.memory.Host;
 import org.remora.socket.HostCounts;
 import org.remora.socket.MemoryHost;
+import tools.jackson.core.JsonGenerator;
 
 /** The details that {@code remora memory} prints about its host, over sockets or over RDMA. */
 interface HostedMemory {
@@ -62,11 +62,11 @@ interface HostedMemory {
     @Override
     public void counted(JsonGenerator generator) throws IOException {
       org.remora.verbs.HostCounts counts = host.counts();
-      generator.writeNumberField("admitted", counts.admitted());
-      generator.writeNumberField("refused", counts.refused());
-      generator.writeNumberField("malformed", counts.malformed());
-      generator.writeNumberField("superseded", counts.superseded());
-      generator.writeNumberField("permissionChanges", counts.permissionChanges());
+      generator.writeNumberProperty("admitted", counts.admitted());
+      generator.writeNumberProperty("refused", counts.refused());
+      generator.writeNumberProperty("malformed", counts.malformed());
+      generator.writeNumberProperty("superseded", counts.superseded());
+      generator.writeNumberProperty("permissionChanges", counts.permissionChanges());
     }
 
     @Override

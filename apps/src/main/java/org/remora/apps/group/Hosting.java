@@ -142,8 +142,8 @@ public final class Hosting {
     String line =
         json
             ? JsonText.object(object -> {
-              object.writeNumberField("memory", number);
-              object.writeStringField("listen", listen);
+              object.writeNumberProperty("memory", number);
+              object.writeStringProperty("listen", listen);
             })
             : "memory " + number + " listens at " + listen + "; this machine has no replica";
     MemoryCommand.logRelease(number);

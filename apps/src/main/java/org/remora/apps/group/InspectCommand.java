@@ -1,6 +1,5 @@
 package org.remora.apps.group;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -23,6 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import tools.jackson.core.JsonGenerator;
 
 /** The {@code remora inspect} command: verifies the stores of members that do not run. */
 @Command(
@@ -142,7 +142,7 @@ public final class InspectCommand implements Callable<Integer> {
 
   private static void write(JsonGenerator object, List<StoreReport> reports, List<String> logs)
       throws IOException {
-    object.writeBooleanField(
+    object.writeBooleanProperty(
         "intact", reports.stream().allMatch(report -> report.state() == State.INTACT));
     JsonArrays.strings(object, "logs", logs);
     JsonArrays.objects(
@@ -150,12 +150,12 @@ public final class InspectCommand implements Callable<Integer> {
         "stores",
         reports,
         report -> {
-          object.writeStringField("path", report.path().toString());
-          object.writeStringField("kind", Names.of(report.kind()));
-          object.writeStringField("state", Names.of(report.state()));
-          object.writeStringField("log", report.log().isEmpty() ? null : report.log());
-          object.writeNumberField("lastEntry", report.lastEntry());
-          object.writeBooleanField("closed", report.closed());
+          object.writeStringProperty("path", report.path().toString());
+          object.writeStringProperty("kind", Names.of(report.kind()));
+          object.writeStringProperty("state", Names.of(report.state()));
+          object.writeStringProperty("log", report.log().isEmpty() ? null : report.log());
+          object.writeNumberProperty("lastEntry", report.lastEntry());
+          object.writeBooleanProperty("closed", report.closed());
           JsonArrays.strings(object, "problems", report.problems());
           JsonArrays.strings(object, "notes", report.notes());
           JsonArrays.strings(object, "keptAside", report.keptAside());

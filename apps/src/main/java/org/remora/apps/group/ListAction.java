@@ -67,7 +67,7 @@ final class ListAction implements Callable<Integer> {
     if (parent.printsJson()) {
       parent.print(object -> {
         JsonArrays.strings(object, "keys", forJson);
-        object.writeBooleanField("more", hasMore);
+        object.writeBooleanProperty("more", hasMore);
       });
     } else if (hasMore && !out.checkError()) {
       parent.err().println("More keys follow: continue with --after and the last one.");

@@ -64,8 +64,8 @@ final class MachineAction implements Runnable {
                       "machines",
                       seats,
                       seat -> {
-                        object.writeNumberField("machine", seat.number());
-                        object.writeStringField("name", seat.name());
+                        object.writeNumberProperty("machine", seat.number());
+                        object.writeStringProperty("name", seat.name());
                         JsonText.write(seat.addresses(), object);
                       }),
               seats.stream()
@@ -203,8 +203,8 @@ final class MachineAction implements Runnable {
       MachineFiles.saveOrWarn(client.group(), parent.err());
       return parent.print(
           object -> {
-            object.writeNumberField("removed", numberIn(machine));
-            object.writeStringField("name", machine);
+            object.writeNumberProperty("removed", numberIn(machine));
+            object.writeStringProperty("name", machine);
           },
           "Machine " + machine + " is removed. Switch it off.");
     });

@@ -380,9 +380,10 @@ public final class MemoryCommand implements Callable<Integer> {
   private String started(HostedMemory memory) {
     return asJson
         ? JsonText.object(generator -> {
-          generator.writeNumberField("memory", memory.host().number());
-          generator.writeStringField("listen", memory.listens());
-          generator.writeStringField("incarnation", Long.toHexString(memory.host().incarnation()));
+          generator.writeNumberProperty("memory", memory.host().number());
+          generator.writeStringProperty("listen", memory.listens());
+          generator.writeStringProperty(
+              "incarnation", Long.toHexString(memory.host().incarnation()));
         })
         : "memory " + memory.host().number() + " listens at " + memory.listens();
   }

@@ -202,16 +202,16 @@ public abstract class Procedures {
       JsonText.Fields summary =
           object -> {
             if (confirmed.isPresent()) {
-              object.writeObjectFieldStart("confirmed");
-              object.writeNumberField("leader", confirmed.get().leader());
-              object.writeNumberField("term", confirmed.get().term());
-              object.writeNumberField("applied", confirmed.get().applied());
+              object.writeObjectPropertyStart("confirmed");
+              object.writeNumberProperty("leader", confirmed.get().leader());
+              object.writeNumberProperty("term", confirmed.get().term());
+              object.writeNumberProperty("applied", confirmed.get().applied());
               LossJson.write("liars", liars, object);
               object.writeEndObject();
             }
             // The group file says whom it trusts, so that no replica has to be believed on that.
-            object.writeStringField("trusts", group.trusts());
-            object.writeNumberField("lyingMemories", group.lyingMemories());
+            object.writeStringProperty("trusts", group.trusts());
+            object.writeNumberProperty("lyingMemories", group.lyingMemories());
           };
       Optional<String> lack =
           confirmed.isPresent()

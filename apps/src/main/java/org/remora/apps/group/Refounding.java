@@ -88,8 +88,8 @@ final class Refounding {
     lines.add("Copy the list to the clients too. Another run with --on writes another list.");
     return parent.print(
         object -> {
-          object.writeBooleanField("restored", false);
-          object.writeStringField("file", file.toString());
+          object.writeBooleanProperty("restored", false);
+          object.writeStringProperty("file", file.toString());
           LossJson.write("machines", numbers, object);
         },
         String.join(System.lineSeparator(), lines));

@@ -113,11 +113,11 @@ abstract class Replace implements Callable<Integer> {
     }
     return parent.print(
         object -> {
-          object.writeNumberField("replaced", number());
+          object.writeNumberProperty("replaced", number());
           if (replacement.key() != null || old.hasMemoryKeys()) {
-            object.writeStringField("file", keyFile.toString());
+            object.writeStringProperty("file", keyFile.toString());
           }
-          object.writeNumberField("revoked", replacement.revoked().size());
+          object.writeNumberProperty("revoked", replacement.revoked().size());
         },
         (replacement.key() == null ? "Memory " : "Replica ")
             + number()

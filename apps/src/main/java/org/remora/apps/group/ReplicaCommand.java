@@ -133,9 +133,9 @@ public final class ReplicaCommand extends Subcommand {
       return Hosting.listens(member, clients);
     }
     return JsonText.object(object -> {
-      object.writeNumberField("replica", number);
-      object.writeStringField("listen", member.group().replicas().get(number - 1).toString());
-      object.writeStringField("clients", StoreClient.authority(clients));
+      object.writeNumberProperty("replica", number);
+      object.writeStringProperty("listen", member.group().replicas().get(number - 1).toString());
+      object.writeStringProperty("clients", StoreClient.authority(clients));
     });
   }
 

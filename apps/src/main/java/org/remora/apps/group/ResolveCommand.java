@@ -95,10 +95,11 @@ public final class ResolveCommand implements Callable<Integer> {
     if (json) {
       out.print(
           JsonText.line(object -> {
-            object.writeStringField("store", store.toString());
-            object.writeStringField("resolution", cancel ? "cancel" : follow ? "follow" : "take");
-            object.writeStringField("file", take == null ? null : take.toString());
-            object.writeStringField("copy", copy);
+            object.writeStringProperty("store", store.toString());
+            object.writeStringProperty(
+                "resolution", cancel ? "cancel" : follow ? "follow" : "take");
+            object.writeStringProperty("file", take == null ? null : take.toString());
+            object.writeStringProperty("copy", copy);
           }));
       return;
     }

@@ -46,7 +46,7 @@ final class RestoreAction implements Callable<Integer> {
   private int restore() throws AdminException, StoreClient.NoAnswerException, InterruptedException {
     try {
       String done = Procedures.of(parent.newest()).restore(parent, backup);
-      return parent.print(object -> object.writeBooleanField("restored", true), done);
+      return parent.print(object -> object.writeBooleanProperty("restored", true), done);
     } catch (IOException | Restoration.RefusedException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     } finally {

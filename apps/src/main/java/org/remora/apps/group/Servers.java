@@ -138,7 +138,7 @@ public final class Servers {
       send(administrator, command);
       return parent.print(
           object -> {
-            object.writeStringField("server", server);
+            object.writeStringProperty("server", server);
             JsonArrays.strings(object, "identities", identities);
           },
           server + " " + describe(identities));
@@ -203,10 +203,10 @@ public final class Servers {
       }
       return parent.print(
           object -> {
-            object.writeStringField("learner", name);
-            object.writeNumberField("client", client);
-            object.writeStringField("file", file.toString());
-            object.writeStringField("key", keyFile.toString());
+            object.writeStringProperty("learner", name);
+            object.writeNumberProperty("client", client);
+            object.writeStringProperty("file", file.toString());
+            object.writeStringProperty("key", keyFile.toString());
           },
           ("Learner %s is client %d, and %s.%nIts machine needs %s, its private key as %s, the group"
                   + " file, 'members' and the clients' certificate. Start it there:%n  %s")
@@ -285,8 +285,8 @@ public final class Servers {
       }
       return parent.print(
           object -> {
-            object.writeStringField("removed", name);
-            object.writeNumberField("client", client);
+            object.writeStringProperty("removed", name);
+            object.writeNumberProperty("client", client);
           },
           "learner " + name + " (client " + client + ") is removed");
     }

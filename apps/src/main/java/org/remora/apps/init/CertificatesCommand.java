@@ -263,10 +263,10 @@ public final class CertificatesCommand extends Subcommand {
                   "certificates",
                   issued,
                   each -> {
-                    object.writeStringField("name", each.holder.name());
+                    object.writeStringProperty("name", each.holder.name());
                     JsonArrays.strings(object, "hosts", each.holder.hosts());
                     JsonArrays.strings(object, "files", each.files);
-                    object.writeStringField("until", each.until.toString());
+                    object.writeStringProperty("until", each.until.toString());
                   })));
     } else {
       out.println("Wrote certificates that are valid until " + issued.get(0).until + ".");

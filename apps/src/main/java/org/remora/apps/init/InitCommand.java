@@ -2,7 +2,6 @@ package org.remora.apps.init;
 
 import static org.remora.apps.common.BadInputException.refuseIf;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -30,6 +29,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JsonGenerator;
 
 /** The {@code remora init} command: writes the file, the keys and the certificates of a group. */
 @Command(
@@ -551,16 +551,16 @@ public final class InitCommand extends Subcommand {
   private void json(
       JsonGenerator object, NewGroup group, List<String> written, List<NewGroup.Machine> machines)
       throws IOException {
-    object.writeStringField("group", directory.resolve(NewGroup.FILE).toString());
-    object.writeStringField("service", group.service());
-    object.writeStringField("transport", group.isOverRdma() ? "rdma" : "tcp");
-    object.writeNumberField("replicas", group.hosts().size());
-    object.writeNumberField("memories", group.memoryHosts().size());
-    object.writeNumberField("tolerates", group.tolerated());
-    object.writeBooleanField("tls", group.tls());
-    object.writeBooleanField("byzantine", group.isByzantine());
-    object.writeNumberField("lyingMemories", group.lyingMemories());
-    object.writeStringField("trusts", group.trusts());
+    object.writeStringProperty("group", directory.resolve(NewGroup.FILE).toString());
+    object.writeStringProperty("service", group.service());
+    object.writeStringProperty("transport", group.isOverRdma() ? "rdma" : "tcp");
+    object.writeNumberProperty("replicas", group.hosts().size());
+    object.writeNumberProperty("memories", group.memoryHosts().size());
+    object.writeNumberProperty("tolerates", group.tolerated());
+    object.writeBooleanProperty("tls", group.tls());
+    object.writeBooleanProperty("byzantine", group.isByzantine());
+    object.writeNumberProperty("lyingMemories", group.lyingMemories());
+    object.writeStringProperty("trusts", group.trusts());
     JsonArrays.strings(object, "files", written);
     if (group.isOrdering() && succeeds == null) {
       new NewOrderers(group).json(object);
@@ -576,9 +576,9 @@ public final class InitCommand extends Subcommand {
         field,
         machines,
         machine -> {
-          object.writeStringField("name", machine.name());
+          object.writeStringProperty("name", machine.name());
           JsonArrays.strings(object, "files", machine.files());
-          object.writeStringField("command", "remora " + machine.command());
+          object.writeStringProperty("command", "remora " + machine.command());
         });
   }
 }

@@ -144,9 +144,9 @@ public final class IssueCommand extends Subcommand {
     if (json) {
       out.print(
           JsonText.line(object -> {
-            object.writeStringField("name", client.name());
-            object.writeStringField("role", client.role().toString());
-            object.writeStringField("prefix", client.prefix());
+            object.writeStringProperty("name", client.name());
+            object.writeStringProperty("role", client.role().toString());
+            object.writeStringProperty("prefix", client.prefix());
             JsonArrays.strings(object, "files", files);
           }));
     } else {

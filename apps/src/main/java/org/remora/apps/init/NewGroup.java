@@ -1,6 +1,5 @@
 package org.remora.apps.init;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import org.remora.group.config.Credentials;
 import org.remora.group.config.Trust;
 import org.remora.socket.ClientIdentity.Role;
 import org.remora.socket.Endpoint;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /**
  * A group that is about to be created: its files, and the machines that need each.
@@ -280,7 +280,7 @@ record NewGroup(
   private static String scalar(String text) {
     return text.matches("[\\w/][\\w/.-]*")
         ? text
-        : '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+        : '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
   }
 
   /**

@@ -2,7 +2,6 @@ package org.remora.apps.init;
 
 import static org.remora.apps.common.CommandLineText.quoted;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
@@ -16,6 +15,7 @@ import org.remora.apps.group.OrdererFiles;
 import org.remora.apps.init.NewGroup.Port;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
+import tools.jackson.core.JsonGenerator;
 
 /** The files that a new ordering service has besides its group: a Fabric network with a channel. */
 record NewOrderers(NewGroup group) {
@@ -145,14 +145,14 @@ record NewOrderers(NewGroup group) {
   }
 
   void json(JsonGenerator object) throws IOException {
-    object.writeStringField("channel", CHANNEL);
-    object.writeArrayFieldStart("orderers");
+    object.writeStringProperty("channel", CHANNEL);
+    object.writeArrayPropertyStart("orderers");
     for (int n = 1; n <= group.hosts().size(); n++) {
       object.writeStartObject();
-      object.writeStringField("clients", address(Port.CLIENTS, n));
-      object.writeStringField("participation", address(Port.PARTICIPATION, n));
-      object.writeStringField("operations", operations(n));
-      object.writeStringField("config", OrderingModule.configName(n));
+      object.writeStringProperty("clients", address(Port.CLIENTS, n));
+      object.writeStringProperty("participation", address(Port.PARTICIPATION, n));
+      object.writeStringProperty("operations", operations(n));
+      object.writeStringProperty("config", OrderingModule.configName(n));
       object.writeEndObject();
     }
     object.writeEndArray();

@@ -221,7 +221,7 @@ public final class RevokeCommand extends Subcommand {
       out.print(
           JsonText.line(object -> {
             JsonArrays.strings(object, "revoked", revoked);
-            object.writeBooleanField("stored", holds);
+            object.writeBooleanProperty("stored", holds);
             JsonText.write(Map.of("untold", untold), object);
             JsonArrays.strings(object, "copyTo", memories);
           }));

@@ -136,9 +136,9 @@ public final class UpCommand extends Subcommand {
   private String announcement(Group file, Map<String, String> learners) {
     if (json) {
       return JsonText.object(object -> {
-        object.writeBooleanField("ready", true);
-        object.writeStringField("service", "coordination");
-        object.writeStringField("group", file.toString());
+        object.writeBooleanProperty("ready", true);
+        object.writeStringProperty("service", "coordination");
+        object.writeStringProperty("group", file.toString());
         JsonArrays.strings(object, "clients", learners.values());
         JsonArrays.strings(object, "learners", learners.keySet());
       });
@@ -171,9 +171,9 @@ public final class UpCommand extends Subcommand {
     String request = InitCommand.firstRequest(file.toString(), isStore);
     if (json) {
       return JsonText.object(object -> {
-        object.writeBooleanField("ready", true);
-        object.writeStringField("service", file.service().orElse("store"));
-        object.writeStringField("group", file.toString());
+        object.writeBooleanProperty("ready", true);
+        object.writeStringProperty("service", file.service().orElse("store"));
+        object.writeStringProperty("group", file.toString());
         JsonArrays.strings(object, "clients", clients);
       });
     }

@@ -1,6 +1,5 @@
 package org.remora.apps.node;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -36,6 +35,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
+import tools.jackson.core.JsonGenerator;
 
 /** {@code remora cluster}: uses and changes the running nodes of a plan. */
 @Command(
@@ -173,10 +173,10 @@ public final class ClusterCommand implements Runnable {
   }
 
   private static void write(Entry entry, JsonGenerator object) throws IOException {
-    object.writeNumberField("index", entry.index());
-    object.writeStringField("value", entry.changesPlan() ? null : entry.value().asText());
+    object.writeNumberProperty("index", entry.index());
+    object.writeStringProperty("value", entry.changesPlan() ? null : entry.value().asText());
     if (entry.isLost()) {
-      object.writeBooleanField("lost", true);
+      object.writeBooleanProperty("lost", true);
     }
   }
 
@@ -354,9 +354,9 @@ public final class ClusterCommand implements Runnable {
           }
           return print(
               object -> {
-                object.writeNumberField("index", entry.index());
-                object.writeNumberField("plan", after.generation());
-                object.writeStringField("file", "" + files().current());
+                object.writeNumberProperty("index", entry.index());
+                object.writeNumberProperty("plan", after.generation());
+                object.writeStringProperty("file", "" + files().current());
                 LossJson.write("start", arriving, object);
               },
               lines);
@@ -435,10 +435,10 @@ public final class ClusterCommand implements Runnable {
             heir.inherit(entries);
             return print(
                 object -> {
-                  object.writeNumberField("nodes", all.size());
-                  object.writeNumberField("index", entries.size());
-                  object.writeNumberField("lost", lost);
-                  object.writeStringField("file", "" + heir.inherited());
+                  object.writeNumberProperty("nodes", all.size());
+                  object.writeNumberProperty("index", entries.size());
+                  object.writeNumberProperty("lost", lost);
+                  object.writeStringProperty("file", "" + heir.inherited());
                 },
                 List.of(
                     "%s of %s nodes have answered. Of the first %s decisions, %s are lost. If the other nodes had later ones, those are lost."

@@ -354,9 +354,9 @@ public final class NodeCommand extends Subcommand {
         out(),
         json
             ? JsonText.object(object -> {
-              object.writeNumberField("node", number);
-              object.writeStringField("process", process);
-              object.writeStringField("memory", memory);
+              object.writeNumberProperty("node", number);
+              object.writeStringProperty("process", process);
+              object.writeStringProperty("memory", memory);
             })
             : "node "
                 + number
@@ -375,9 +375,9 @@ public final class NodeCommand extends Subcommand {
         out(),
         json
             ? JsonText.object(object -> {
-              object.writeNumberField("node", number);
-              object.writeNumberField("instance", instance());
-              object.writeStringField("decision", value.asText());
+              object.writeNumberProperty("node", number);
+              object.writeNumberProperty("instance", instance());
+              object.writeStringProperty("decision", value.asText());
             })
             : "node " + number + " decided: " + value.asText().replaceAll("\\p{Cc}", "?"));
   }

@@ -1,6 +1,5 @@
 package org.remora.apps.node;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -18,6 +17,7 @@ import org.remora.apps.common.JsonArrays;
 import org.remora.group.sparse.NodeStatus;
 import org.remora.group.sparse.SparseNode;
 import org.remora.memory.Value;
+import tools.jackson.core.JsonGenerator;
 
 /** The HTTP port for monitors of the nodes in one JVM. It changes nothing, and shows no value. */
 final class NodePort {
@@ -73,16 +73,16 @@ final class NodePort {
         "nodes",
         all,
         status -> {
-          json.writeNumberField("node", status.node());
-          json.writeStringField("health", status.health().name());
-          json.writeStringField("detail", status.detail());
-          json.writeNumberField("plan", status.plan());
-          json.writeNumberField("size", status.nodes());
-          json.writeNumberField("decided", status.decided());
-          json.writeNumberField("learned", status.learned());
-          json.writeNumberField("waiting", status.waiting());
-          json.writeNumberField("processes", status.processes());
-          json.writeNumberField("voters", status.voters());
+          json.writeNumberProperty("node", status.node());
+          json.writeStringProperty("health", status.health().name());
+          json.writeStringProperty("detail", status.detail());
+          json.writeNumberProperty("plan", status.plan());
+          json.writeNumberProperty("size", status.nodes());
+          json.writeNumberProperty("decided", status.decided());
+          json.writeNumberProperty("learned", status.learned());
+          json.writeNumberProperty("waiting", status.waiting());
+          json.writeNumberProperty("processes", status.processes());
+          json.writeNumberProperty("voters", status.voters());
         });
   }
 

@@ -2,7 +2,6 @@ package org.remora.apps.ordering;
 
 import static org.remora.apps.group.Hosting.say;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -17,6 +16,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.Terminal;
 import picocli.CommandLine;
+import tools.jackson.core.JsonGenerator;
 
 /** Runs {@code remora ordering --check-move}, and prints its reports. */
 final class MoveReports {
@@ -63,7 +63,7 @@ final class MoveReports {
 
   private static void write(JsonGenerator object, boolean movable, List<MoveReport> reports)
       throws IOException {
-    object.writeBooleanField("movable", movable);
+    object.writeBooleanProperty("movable", movable);
     JsonText.write(Map.of("channels", reports), object);
   }
 }

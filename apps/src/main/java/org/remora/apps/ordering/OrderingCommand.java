@@ -2,7 +2,6 @@ package org.remora.apps.ordering;
 
 import static org.remora.apps.group.Hosting.say;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
@@ -32,6 +31,7 @@ import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.core.JsonGenerator;
 
 /** The {@code remora ordering} command: an orderer for Hyperledger Fabric. */
 @Command(
@@ -200,7 +200,7 @@ public final class OrderingCommand extends Subcommand {
   }
 
   private static void write(JsonGenerator object, Config settings) throws IOException {
-    object.writeStringField("file", settings.file().map(Path::toString).orElse(null));
+    object.writeStringProperty("file", settings.file().map(Path::toString).orElse(null));
     JsonText.write(Map.of("settings", settings.settings()), object);
   }
 
@@ -228,10 +228,10 @@ public final class OrderingCommand extends Subcommand {
     Endpoint listen = file.replicas().get(number - 1);
     if (json) {
       return JsonText.object(object -> {
-        object.writeNumberField("replica", number);
-        object.writeStringField("listen", listen.toString());
+        object.writeNumberProperty("replica", number);
+        object.writeStringProperty("listen", listen.toString());
         for (Map.Entry<String, InetSocketAddress> port : ports.entrySet()) {
-          object.writeStringField(port.getKey(), StoreClient.authority(port.getValue()));
+          object.writeStringProperty(port.getKey(), StoreClient.authority(port.getValue()));
         }
       });
     }

@@ -108,16 +108,16 @@ final class PlanChartCommand extends PlanTask {
     if (output.isJson()) {
       out.println(
           JsonText.object(generator -> {
-            generator.writeNumberField("nodes", nodes);
+            generator.writeNumberProperty("nodes", nodes);
             JsonArrays.objects(
                 generator,
                 "degrees",
                 byDegree.entrySet(),
                 each -> {
-                  generator.writeNumberField("degree", each.getKey());
-                  generator.writeNumberField("certified", each.getValue().certified());
-                  generator.writeNumberField("refuted", each.getValue().refuted());
-                  generator.writeNumberField("universal", each.getValue().universal());
+                  generator.writeNumberProperty("degree", each.getKey());
+                  generator.writeNumberProperty("certified", each.getValue().certified());
+                  generator.writeNumberProperty("refuted", each.getValue().refuted());
+                  generator.writeNumberProperty("universal", each.getValue().universal());
                 });
           }));
     } else {

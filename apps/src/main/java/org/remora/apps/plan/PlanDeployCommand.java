@@ -65,9 +65,9 @@ final class PlanDeployCommand extends PlanTask {
     if (json) {
       out.println(
           JsonText.object(object -> {
-            object.writeNumberField("nodes", cluster.nodes());
-            object.writeStringField("addresses", deployment.addresses().toString());
-            object.writeStringField("key", deployment.key().toString());
+            object.writeNumberProperty("nodes", cluster.nodes());
+            object.writeStringProperty("addresses", deployment.addresses().toString());
+            object.writeStringProperty("key", deployment.key().toString());
           }));
     } else {
       out.println("addresses  " + deployment.addresses() + " (" + cluster.nodes() + " nodes)");

@@ -1,6 +1,5 @@
 package org.remora.apps.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -19,6 +18,7 @@ import org.remora.topology.Plan;
 import org.remora.topology.PlanRequest;
 import org.remora.topology.QueuePairs;
 import picocli.CommandLine.Option;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Implements {@code remora plan --network}, which plans which hosts of a physical network share
@@ -150,22 +150,23 @@ final class PlanNetwork implements PlanText.Extra {
   @Override
   public void write(JsonGenerator json) throws IOException {
     NetworkPlan made = Objects.requireNonNull(plan);
-    json.writeObjectFieldStart("network");
-    json.writeStringField("summary", made.network().summary());
+    json.writeObjectPropertyStart("network");
+    json.writeStringProperty("summary", made.network().summary());
     PlanText.writeOutages(json, "devices", made.outages());
     Network.Capacity capacity = made.network().capacity();
     if (capacity != null) {
-      json.writeObjectFieldStart("capacity");
-      json.writeStringField("at", capacity.at());
-      json.writeNumberField("oversubscription", capacity.oversubscription());
-      json.writeStringField("worstLoss", capacity.worst());
-      json.writeNumberField("left", capacity.left());
+      json.writeObjectPropertyStart("capacity");
+      json.writeStringProperty("at", capacity.at());
+      json.writeNumberProperty("oversubscription", capacity.oversubscription());
+      json.writeStringProperty("worstLoss", capacity.worst());
+      json.writeNumberProperty("left", capacity.left());
       json.writeEndObject();
     }
-    json.writeNumberField("linksAtOnePort", made.connections().busiestPort());
-    json.writeNumberField("queuePairsAtOnePort", ports.neededFor(made.connections().busiestPort()));
+    json.writeNumberProperty("linksAtOnePort", made.connections().busiestPort());
+    json.writeNumberProperty(
+        "queuePairsAtOnePort", ports.neededFor(made.connections().busiestPort()));
     if (members != null) {
-      json.writeObjectFieldStart("group");
+      json.writeObjectPropertyStart("group");
       JsonArrays.strings(json, "hosts", members.hosts());
       PlanText.writeOutages(json, "devices", members.outages());
       json.writeEndObject();

@@ -231,7 +231,7 @@ final class PlanOutput {
             if (extra != null) {
               extra.write(generator);
             }
-            generator.writeNumberField("seconds", seconds);
+            generator.writeNumberProperty("seconds", seconds);
             JsonArrays.strings(generator, "notes", notes);
           }));
     } else {

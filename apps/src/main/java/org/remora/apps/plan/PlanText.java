@@ -1,6 +1,5 @@
 package org.remora.apps.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -21,6 +20,7 @@ import org.remora.topology.Spectrum;
 import org.remora.topology.Tolerance;
 import org.remora.topology.ZoneReport;
 import org.remora.topology.Zones;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Writes the report of the command {@code remora plan}, as text and as JSON. The report says how
@@ -166,8 +166,8 @@ final class PlanText {
 
   /** Writes {@code deployable} and {@code deployableNodesMax}. */
   static void writeDeployable(Plan plan, JsonGenerator json) throws IOException {
-    json.writeBooleanField("deployable", isDeployable(plan));
-    json.writeNumberField("deployableNodesMax", SparseCluster.NODES_MAX);
+    json.writeBooleanProperty("deployable", isDeployable(plan));
+    json.writeNumberProperty("deployableNodesMax", SparseCluster.NODES_MAX);
   }
 
   private static boolean isDeployable(Plan plan) {
@@ -288,8 +288,8 @@ final class PlanText {
   /** Writes {@code worstCrash}: {@code stuck}, {@code crashed} and {@code reached}. */
   static void writeWorst(Plan plan, JsonGenerator json) throws IOException {
     boolean[] stuck = stuck(plan);
-    json.writeObjectFieldStart("worstCrash");
-    json.writeNumberField("reached", reached(plan, stuck));
+    json.writeObjectPropertyStart("worstCrash");
+    json.writeNumberProperty("reached", reached(plan, stuck));
     if (stuck.length <= NAMED_NODES_MAX) {
       JsonArrays.strings(json, "stuck", names(plan, stuck, true));
       JsonArrays.strings(json, "crashed", names(plan, stuck, false));
@@ -301,13 +301,13 @@ final class PlanText {
   static void writeReinforcement(@Nullable Reinforcement reinforcement, JsonGenerator json)
       throws IOException {
     if (reinforcement == null) {
-      json.writeNullField("reinforcement");
+      json.writeNullProperty("reinforcement");
       return;
     }
-    json.writeObjectFieldStart("reinforcement");
-    json.writeNumberField("tolerance", reinforcement.tolerance());
-    json.writeStringField("certifiedBy", reinforcement.certifiedBy().text());
-    json.writeBooleanField("fewest", reinforcement.fewest());
+    json.writeObjectPropertyStart("reinforcement");
+    json.writeNumberProperty("tolerance", reinforcement.tolerance());
+    json.writeStringProperty("certifiedBy", reinforcement.certifiedBy().text());
+    json.writeBooleanProperty("fewest", reinforcement.fewest());
     writeLinks(json, "links", reinforcement.links());
     json.writeEndObject();
   }
@@ -320,11 +320,11 @@ final class PlanText {
 
   static void writeOutages(JsonGenerator json, String name, OutageReport outages)
       throws IOException {
-    json.writeObjectFieldStart(name);
-    json.writeNumberField("count", outages.devices());
-    json.writeNumberField("lossesSurvived", outages.survived());
-    json.writeBooleanField("exact", outages.isExact());
-    json.writeNumberField("tried", outages.tried());
+    json.writeObjectPropertyStart(name);
+    json.writeNumberProperty("count", outages.devices());
+    json.writeNumberProperty("lossesSurvived", outages.survived());
+    json.writeBooleanProperty("exact", outages.isExact());
+    json.writeNumberProperty("tried", outages.tried());
     JsonArrays.strings(json, "fatal", outages.fatal());
     json.writeEndObject();
   }

@@ -110,14 +110,14 @@ final class PlanVerifyCommand extends PlanTask {
       @Nullable LossReport more,
       double seconds) {
     return JsonText.object(generator -> {
-      generator.writeBooleanField("confirmed", confirmed);
+      generator.writeBooleanProperty("confirmed", confirmed);
       JsonText.write(Map.of("checks", checks), generator);
       if (more != null) {
         PlanJson.writeLosses(more, generator);
       }
-      generator.writeNumberField("queuePairsNeeded", plan.queuePairs().needed(plan.graph()));
+      generator.writeNumberProperty("queuePairsNeeded", plan.queuePairs().needed(plan.graph()));
       PlanText.writeDeployable(plan, generator);
-      generator.writeNumberField("seconds", seconds);
+      generator.writeNumberProperty("seconds", seconds);
     });
   }
 }

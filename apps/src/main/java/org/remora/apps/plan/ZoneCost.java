@@ -1,6 +1,5 @@
 package org.remora.apps.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +7,7 @@ import org.remora.topology.Plan;
 import org.remora.topology.PlanRequest;
 import org.remora.topology.Planner;
 import org.remora.topology.Tolerance;
+import tools.jackson.core.JsonGenerator;
 
 /** Compares a plan for zones with the plan for the same nodes, degree and seed without zones. */
 record ZoneCost(Tolerance with, Tolerance without) implements PlanText.Extra {
@@ -48,9 +48,9 @@ record ZoneCost(Tolerance with, Tolerance without) implements PlanText.Extra {
 
   @Override
   public void write(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("withoutZones");
-    json.writeNumberField("certified", without.certified());
-    json.writeNumberField("refuted", without.refuted());
+    json.writeObjectPropertyStart("withoutZones");
+    json.writeNumberProperty("certified", without.certified());
+    json.writeNumberProperty("refuted", without.refuted());
     json.writeEndObject();
   }
 }

@@ -1,7 +1,5 @@
 package org.remora.apps.qualify;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,13 +17,18 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.socket.Security;
 import org.remora.socket.SocketProcess;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Keeps the machines in step, over authenticated TCP links. All machines take the same steps, and
  * each gets the results of all. A step may last any time, because machines send heartbeats.
  */
 final class Meeting implements AutoCloseable {
-  static final ObjectMapper JSON = new ObjectMapper();
+  static final ObjectMapper JSON =
+      JsonMapper.builder().disable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY).build();
 
   private static final int HEARTBEAT = -1;
 
@@ -162,7 +165,7 @@ final class Meeting implements AutoCloseable {
       JsonNode answer = JSON.readTree(bytes);
       results.add(answer.path("result"));
       if (answer.has("failure")) {
-        failures.add("machine " + results.size() + ": " + answer.path("failure").asText());
+        failures.add("machine " + results.size() + ": " + answer.path("failure").asString());
       }
     }
     if (!failures.isEmpty()) {

@@ -1,6 +1,5 @@
 package org.remora.apps.qualify;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +19,7 @@ import org.remora.verbs.CardProbe;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.Readiness;
 import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
 
 /** The steps of {@code remora qualify}. Every machine runs them, and builds the same report. */
 final class Qualification {

@@ -1,7 +1,5 @@
 package org.remora.apps.qualify;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -11,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.apps.devices.LocalCard;
 import org.remora.bench.Measurement;
 import org.remora.verbs.CardProbe;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The results of all machines, as text or JSON. */
 final class Report {

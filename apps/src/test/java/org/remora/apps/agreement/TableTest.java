@@ -18,6 +18,7 @@ import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * Tests that the fault tolerances in {@code remora table} match the runs that it lists as evidence,
@@ -122,13 +123,14 @@ class TableTest {
   private static List<Evidence> evidence(String json) throws Exception {
     List<Evidence> all = new ArrayList<>();
     try (var parser =
-        new com.fasterxml.jackson.core.JsonFactory().createParser(new StringReader(json))) {
+        new tools.jackson.core.json.JsonFactory()
+            .createParser(ObjectReadContext.empty(), new StringReader(json))) {
       while (parser.nextToken() != null) {
         if ("shows".equals(parser.currentName())) {
-          String shows = parser.nextTextValue();
-          parser.nextFieldName();
-          String command = parser.nextTextValue();
-          parser.nextFieldName();
+          String shows = parser.nextStringValue();
+          parser.nextName();
+          String command = parser.nextStringValue();
+          parser.nextName();
           int code = parser.nextIntValue(-1);
           List<String> words = Evidence.words(command);
           all.add(new Evidence(shows, words.subList(1, words.size()), code == ExitCode.HOLDS));

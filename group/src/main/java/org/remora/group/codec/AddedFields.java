@@ -1,21 +1,21 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.ValueSerializerModifier;
 
 /** Keeps the fields that a group does not know yet out of states and results. */
 @SuppressWarnings("serial") // Never serialized.
-final class AddedFields extends BeanSerializerModifier {
+final class AddedFields extends ValueSerializerModifier {
   private final Map<Class<?>, Set<String>> added;
   private final boolean drops;
   private final Codec.Factory whole;
@@ -34,7 +34,7 @@ final class AddedFields extends BeanSerializerModifier {
 
   @Override
   public List<BeanPropertyWriter> changeProperties(
-      SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> all) {
+      SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> all) {
     Set<String> names = added.getOrDefault(bean.getBeanClass(), Set.of());
     // A record leaves out its unused components in any case.
     if (drops || !bean.isRecordType()) {
@@ -49,17 +49,17 @@ final class AddedFields extends BeanSerializerModifier {
 
     private final Codec codec;
 
-    Added(BeanPropertyWriter plain, BeanDescription bean) {
+    Added(BeanPropertyWriter plain, BeanDescription.Supplier bean) {
       super(plain);
-      fresh = drops ? null : bean.instantiateBean(true);
+      fresh = drops ? null : bean.get().instantiateBean(true);
       codec = whole.state(getType());
     }
 
     @Override
-    public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider)
+    public void serializeAsProperty(Object owner, JsonGenerator out, SerializationContext provider)
         throws Exception {
       if (fresh != null && !isSame(get(owner), get(fresh))) {
-        super.serializeAsField(owner, out, provider);
+        super.serializeAsProperty(owner, out, provider);
       }
     }
 

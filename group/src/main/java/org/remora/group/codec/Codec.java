@@ -1,23 +1,6 @@
 package org.remora.group.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.util.JsonParserDelegate;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.MapperFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
-import com.fasterxml.jackson.dataformat.cbor.CBORParser;
-import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,6 +15,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.flat.FlatCodec;
 import org.remora.memory.Value;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.SerializableString;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.sym.PropertyNameMatcher;
+import tools.jackson.core.util.JsonParserDelegate;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JacksonModule;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.cfg.EnumFeature;
+import tools.jackson.databind.exc.UnrecognizedPropertyException;
+import tools.jackson.dataformat.cbor.CBORMapper;
+import tools.jackson.dataformat.cbor.CBORParser;
 
 /**
  * Encodes and decodes the values of one declared type. The declared types alone determine which
@@ -76,11 +80,11 @@ public final class Codec {
     public Factory(
         Map<String, Comparator<?>> comparators,
         Map<Class<?>, Conversion> conversions,
-        List<com.fasterxml.jackson.databind.Module> modules) {
+        List<JacksonModule> modules) {
       this.conversions = conversions;
       isModified = !modules.isEmpty();
-      messages = mapper(false, comparators, conversions).registerModules(modules);
-      states = mapper(true, comparators, conversions).registerModules(modules);
+      messages = mapper(false, comparators, conversions, modules);
+      states = mapper(true, comparators, conversions, modules);
     }
 
     /**
@@ -108,29 +112,41 @@ public final class Codec {
     }
   }
 
+  /** These settings decide the stored bytes, and which bytes are accepted. Never change one. */
   private static ObjectMapper mapper(
       boolean state,
       Map<String, Comparator<?>> comparators,
-      Map<Class<?>, Conversion> conversions) {
+      Map<Class<?>, Conversion> conversions,
+      List<JacksonModule> modules) {
     return CBORMapper.builder()
         .annotationIntrospector(new Names(conversions))
-        .visibility(PropertyAccessor.ALL, Visibility.NONE)
-        .visibility(PropertyAccessor.FIELD, Visibility.ANY)
-        .enable(MapperFeature.USE_STATIC_TYPING, MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
+        .changeDefaultVisibility(
+            all -> all.with(Visibility.NONE).withFieldVisibility(Visibility.ANY))
+        .enable(
+            MapperFeature.USE_STATIC_TYPING,
+            MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS,
+            MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
         .disable(
             MapperFeature.SORT_CREATOR_PROPERTIES_FIRST,
             MapperFeature.ALLOW_COERCION_OF_SCALARS,
             MapperFeature.INFER_PROPERTY_MUTATORS,
-            MapperFeature.USE_GETTERS_AS_SETTERS)
+            MapperFeature.USE_GETTERS_AS_SETTERS,
+            MapperFeature.DETECT_PARAMETER_NAMES,
+            MapperFeature.FIX_FIELD_NAME_UPPER_CASE_PREFIX,
+            MapperFeature.ALLOW_VOID_VALUED_PROPERTIES)
+        .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
+        .disable(EnumFeature.READ_ENUMS_USING_TO_STRING, EnumFeature.WRITE_ENUMS_USING_TO_STRING)
         .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
         .disable(SerializationFeature.FAIL_ON_SELF_REFERENCES) // Sharing handles cycles
         .enable(
             DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
             DeserializationFeature.FAIL_ON_IGNORED_PROPERTIES,
-            DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS,
             DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-        .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+        .disable(
+            DeserializationFeature.ACCEPT_FLOAT_AS_INT,
+            DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .addModule(new Forms(state, comparators, conversions))
+        .addModules(modules)
         .build();
   }
 
@@ -163,7 +179,7 @@ public final class Codec {
   public void encode(Value header, @Nullable Object value, Supplier<OutputStream> target) {
     try {
       encode(header, value, target, Long.MAX_VALUE);
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (JacksonException | IllegalArgumentException e) {
       throw problem(e);
     }
   }
@@ -178,7 +194,7 @@ public final class Codec {
     try {
       encode(header, value, () -> TooLarge.beyond(bytesMax, bytes), itemsMax);
       return Value.of(bytes.toByteArray());
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (RuntimeException e) {
       if (TooLarge.caused(e)) {
         return null;
       }
@@ -192,7 +208,7 @@ public final class Codec {
     try {
       long items = encode(Value.EMPTY, value, counter::reset, Long.MAX_VALUE);
       return counter.bytes + bytesPerItem * items;
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (RuntimeException e) {
       throw problem(e);
     }
   }
@@ -218,12 +234,11 @@ public final class Codec {
 
   /** Returns the number of elements in the value's collections. */
   private long encode(
-      Value header, @Nullable Object value, Supplier<OutputStream> target, long itemsMax)
-      throws IOException {
+      Value header, @Nullable Object value, Supplier<OutputStream> target, long itemsMax) {
     return nesting.run(factory -> {
       try {
         return write(value, new Output(factory, begin(header, target), state, itemsMax));
-      } catch (IOException e) {
+      } catch (RuntimeException e) {
         if (!Survey.Needed.caused(e)) {
           throw e;
         }
@@ -235,16 +250,22 @@ public final class Codec {
     });
   }
 
-  private static OutputStream begin(Value header, Supplier<OutputStream> target)
-      throws IOException {
+  private static OutputStream begin(Value header, Supplier<OutputStream> target) {
     OutputStream bytes = target.get();
-    bytes.write(header.toBytes());
+    try {
+      bytes.write(header.toBytes());
+    } catch (IOException e) {
+      throw JacksonIOException.construct(e);
+    }
     return bytes;
   }
 
-  private long write(@Nullable Object value, Output out) throws IOException {
+  private long write(@Nullable Object value, Output out) {
     try (out) {
       writer.writeValue(out, value);
+    } catch (RuntimeException e) {
+      // Jackson wraps only the failures in fields, and not those of the value as a whole.
+      throw e instanceof JacksonException ? e : new IllegalArgumentException(e.getMessage(), e);
     }
     out.checkDetached();
     return out.items;
@@ -268,7 +289,10 @@ public final class Codec {
   private @Nullable Object decode(Value bytes, ObjectReader ofMessages) {
     Object direct = flat == null ? FlatCodec.OTHER : flat.decode(bytes);
     return FlatCodec.OTHER.equals(direct)
-        ? decode(factory -> factory.createParser(bytes.toBytes()), ofMessages, false)
+        ? decode(
+            factory -> factory.createParser(ObjectReadContext.empty(), bytes.toBytes()),
+            ofMessages,
+            false)
         : direct;
   }
 
@@ -285,7 +309,8 @@ public final class Codec {
 
   /** As {@link #decode(Value)}. A state that is deep or has cycles opens its source repeatedly. */
   public @Nullable Object decode(Supplier<InputStream> source) {
-    return decode(factory -> factory.createParser(source.get()), reader, false);
+    return decode(
+        factory -> factory.createParser(ObjectReadContext.empty(), source.get()), reader, false);
   }
 
   private @Nullable Object decode(
@@ -296,7 +321,7 @@ public final class Codec {
               Optional.ofNullable(
                   state ? readState(factory, open, discards) : read(ofMessages, open.run(factory))))
           .orElse(null);
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       throw problem(e);
     }
   }
@@ -307,11 +332,13 @@ public final class Codec {
    * @throws IllegalArgumentException only if {@link #decode(Value)} would
    */
   public void decodeAndDiscard(Supplier<InputStream> source) {
-    var _ = decode(factory -> factory.createParser(source.get()), reader, true);
+    var _ =
+        decode(
+            factory -> factory.createParser(ObjectReadContext.empty(), source.get()), reader, true);
   }
 
   private @Nullable Object readState(
-      JsonFactory factory, Nesting.Job<JsonParser> open, boolean discards) throws IOException {
+      TokenStreamFactory factory, Nesting.Job<JsonParser> open, boolean discards) {
     Reading.Pass pass = each -> read(reader.withAttribute(Reading.class, each), open.run(factory));
     try {
       return discards ? pass.run(Reading.discarding()) : Reading.complete(pass);
@@ -321,7 +348,7 @@ public final class Codec {
     }
   }
 
-  private static @Nullable Object read(ObjectReader reader, JsonParser parser) throws IOException {
+  private static @Nullable Object read(ObjectReader reader, JsonParser parser) {
     try (JsonParser in = new WithoutTags(parser)) {
       return reader.readValue(in);
     }
@@ -336,21 +363,39 @@ public final class Codec {
     }
 
     @Override
-    public @Nullable JsonToken nextToken() throws IOException {
+    public @Nullable JsonToken nextToken() {
       JsonToken token = super.nextToken();
       if (((CBORParser) delegate).getCurrentTag() != -1) {
         throw new IllegalArgumentException("CBOR tags are not allowed");
       }
       return token;
     }
+
+    // The superclass would pass these on to the parser, without the check.
+
+    @Override
+    public @Nullable String nextName() {
+      return nextToken() == JsonToken.PROPERTY_NAME ? currentName() : null;
+    }
+
+    @Override
+    public boolean nextName(SerializableString name) {
+      return name.getValue().equals(nextName());
+    }
+
+    @Override
+    public int nextNameMatch(PropertyNameMatcher matcher) {
+      nextToken();
+      return currentNameMatch(matcher);
+    }
   }
 
   private IllegalArgumentException problem(Exception e) {
     String path = type.getRawClass().getSimpleName();
-    if (e instanceof JsonMappingException mapping) {
+    if (e instanceof JacksonException mapping) {
       path +=
           mapping.getPath().stream()
-              .map(JsonMappingException.Reference::getFieldName)
+              .map(JacksonException.Reference::getPropertyName)
               .filter(Objects::nonNull)
               .limit(8)
               .map(name -> "." + name)
@@ -359,13 +404,13 @@ public final class Codec {
     String why =
         e instanceof UnrecognizedPropertyException
             ? "this program has no such field"
-            : e instanceof JsonProcessingException json
-                ? json.getOriginalMessage()
-                : e.getMessage();
+            : e instanceof JacksonException json ? json.getOriginalMessage() : e.getMessage();
     return refusal(printable(path + ": " + why), e);
   }
 
-  /** Jackson's exception is no cause: an {@code IOException} would pass for a failed database. */
+  /**
+   * Jackson's exception is no cause: an {@code IOException} in it would pass for a failed database.
+   */
   static IllegalArgumentException refusal(String why, Exception ofJackson) {
     IllegalArgumentException refusal = new IllegalArgumentException(why);
     refusal.addSuppressed(ofJackson);

@@ -1,11 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -28,6 +22,11 @@ import java.util.concurrent.PriorityBlockingQueue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.compact.KeyOrder;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
 
 /**
  * A collection or map as one array: the name of its {@link Container} (in a state only), the name
@@ -65,7 +64,7 @@ final class ContainerForm implements Form {
   }
 
   @Override
-  public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+  public void write(Object value, Output out, SerializationContext provider) {
     out.countItems(sizeOf(value));
     View view = fixed == null ? View.of(value) : null;
     if (view != null) {
@@ -102,8 +101,7 @@ final class ContainerForm implements Form {
   }
 
   private void writeItems(
-      Collection<?> items, @Nullable Survey survey, Output out, SerializerProvider provider)
-      throws IOException {
+      Collection<?> items, @Nullable Survey survey, Output out, SerializationContext provider) {
     for (Object item : items) {
       if (survey != null) {
         survey.beginEntry(out);
@@ -202,8 +200,8 @@ final class ContainerForm implements Form {
   }
 
   /** The elements or entries of a hash table, in an order that is the same at all replicas. */
-  private List<?> sorted(Object table, Collection<?> items, Output out, SerializerProvider provider)
-      throws IOException {
+  private List<?> sorted(
+      Object table, Collection<?> items, Output out, SerializationContext provider) {
     List<?> known = out.sorted().get(table);
     if (known != null) {
       return known;
@@ -238,7 +236,7 @@ final class ContainerForm implements Form {
   }
 
   @Override
-  public @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
+  public @Nullable Object read(JsonParser in, DeserializationContext context) {
     Form.expect(JsonToken.START_ARRAY, in.currentToken());
     if (fixed != null) {
       return read(fixed, null, in, context);
@@ -260,8 +258,10 @@ final class ContainerForm implements Form {
   }
 
   private @Nullable Object read(
-      Container container, @Nullable Reading reading, JsonParser in, DeserializationContext context)
-      throws IOException {
+      Container container,
+      @Nullable Reading reading,
+      JsonParser in,
+      DeserializationContext context) {
     Object target = reading == null ? null : reading.previous();
     if (!container.fits(declared)) {
       throw new IllegalArgumentException(container + " is no " + declared.getSimpleName());
@@ -338,8 +338,8 @@ final class ContainerForm implements Form {
     return true;
   }
 
-  private static String nextText(JsonParser in) throws IOException {
+  private static String nextText(JsonParser in) {
     Form.expect(JsonToken.VALUE_STRING, in.nextToken());
-    return Objects.requireNonNull(in.getText());
+    return Objects.requireNonNull(in.getString());
   }
 }

@@ -1,13 +1,12 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationContext;
 
 /**
  * A value of a further type, as the value that its {@link Conversion} gives. That value is written
@@ -23,7 +22,7 @@ record ConvertedForm(Class<?> type, Conversion conversion, Slot encoded) impleme
   }
 
   @Override
-  public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+  public void write(Object value, Output out, SerializationContext provider) {
     boolean sharing = out.sharing;
     out.sharing = false;
     Object converted = convert(conversion.encode(), value, "encoder");
@@ -36,7 +35,7 @@ record ConvertedForm(Class<?> type, Conversion conversion, Slot encoded) impleme
   }
 
   @Override
-  public @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
+  public @Nullable Object read(JsonParser in, DeserializationContext context) {
     Object value = encoded.read(in, context);
     if (Reading.hasGap(context)) {
       return null; // The value may lack a batch, which the decoder would refuse.

@@ -1,6 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.databind.JavaType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import tools.jackson.databind.JavaType;
 
 /**
  * Encodes the events of one service: the name of the class, and then the value as a result has it.

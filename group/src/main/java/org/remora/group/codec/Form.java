@@ -1,11 +1,10 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationContext;
 
 /**
  * The encoding of a type that is not left to Jackson. Both methods throw {@link
@@ -13,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  */
 interface Form {
   /** Writes a value. */
-  void write(Object value, Output out, SerializerProvider provider) throws IOException;
+  void write(Object value, Output out, SerializationContext provider);
 
   /**
    * Reads the value that begins at the current token, and stops at its last token. Returns null
    * only after {@link Reading#postponeOrThrow}.
    */
-  @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException;
+  @Nullable Object read(JsonParser in, DeserializationContext context);
 
   /** Refuses any token but the expected one. */
   static void expect(JsonToken expected, @Nullable JsonToken found) {

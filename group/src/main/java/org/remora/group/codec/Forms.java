@@ -1,25 +1,7 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.KeyDeserializer;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.deser.Deserializers;
-import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.module.SimpleSerializers;
-import com.fasterxml.jackson.databind.type.ArrayType;
-import com.fasterxml.jackson.databind.type.CollectionType;
-import com.fasterxml.jackson.databind.type.MapType;
-import com.fasterxml.jackson.databind.util.ClassUtil;
-import java.io.IOException;
+import com.fasterxml.jackson.annotation.JsonFormat;
+import java.time.Month;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -27,6 +9,30 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.Deserializers;
+import tools.jackson.databind.deser.jdk.EnumDeserializer;
+import tools.jackson.databind.jsontype.TypeDeserializer;
+import tools.jackson.databind.jsontype.TypeSerializer;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.Serializers;
+import tools.jackson.databind.ser.jdk.EnumSerializer;
+import tools.jackson.databind.type.ArrayType;
+import tools.jackson.databind.type.CollectionType;
+import tools.jackson.databind.type.MapType;
+import tools.jackson.databind.type.ReferenceType;
+import tools.jackson.databind.util.ClassUtil;
+import tools.jackson.databind.util.EnumResolver;
 
 /** Registers each {@link Form}, and {@link Sharing}, with Jackson. */
 @SuppressWarnings("serial") // Never serialized.
@@ -60,10 +66,10 @@ final class Forms extends SimpleModule {
   public void setupModule(SetupContext context) {
     context.addSerializers(new Writers());
     context.addDeserializers(new Readers());
-    context.addDeserializationProblemHandler(new AbsentComponents());
-    context.addBeanSerializerModifier(new Sharing.Writers());
+    context.addHandler(new AbsentComponents());
+    context.addSerializerModifier(new Sharing.Writers());
     if (state) {
-      context.addBeanDeserializerModifier(new Sharing.Readers());
+      context.addDeserializerModifier(new Sharing.Readers());
     }
   }
 
@@ -86,29 +92,27 @@ final class Forms extends SimpleModule {
         : Scalars.form(type.getRawClass(), state);
   }
 
-  static @Nullable JsonSerializer<?> writer(@Nullable Form form) {
+  static @Nullable ValueSerializer<?> writer(@Nullable Form form) {
     return form == null
         ? null
-        : new JsonSerializer<Object>() {
+        : new ValueSerializer<Object>() {
           @Override
-          public void serialize(Object value, JsonGenerator out, SerializerProvider provider)
-              throws IOException {
+          public void serialize(Object value, JsonGenerator out, SerializationContext provider) {
             form.write(value, (Output) out, provider);
           }
         };
   }
 
-  private @Nullable JsonDeserializer<?> reader(JavaType type) {
+  private @Nullable ValueDeserializer<?> reader(JavaType type) {
     return reader(type, form(type));
   }
 
-  static @Nullable JsonDeserializer<?> reader(JavaType type, @Nullable Form form) {
+  static @Nullable ValueDeserializer<?> reader(JavaType type, @Nullable Form form) {
     return form == null
         ? null
-        : new JsonDeserializer<Object>() {
+        : new ValueDeserializer<Object>() {
           @Override
-          public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
-              throws IOException {
+          public @Nullable Object deserialize(JsonParser in, DeserializationContext context) {
             return form.read(in, context);
           }
 
@@ -129,50 +133,134 @@ final class Forms extends SimpleModule {
         };
   }
 
-  /** The superclass passes arrays, collections and maps to this method too. */
-  private final class Writers extends SimpleSerializers {
+  private final class Writers implements Serializers {
     @Override
-    public @Nullable JsonSerializer<?> findSerializer(
-        SerializationConfig config, JavaType type, BeanDescription bean) {
+    public @Nullable ValueSerializer<?> findSerializer(
+        SerializationConfig config,
+        JavaType type,
+        BeanDescription.Supplier bean,
+        JsonFormat.Value format) {
+      return writer(form(type));
+    }
+
+    /** A month is written as any other enum. Jackson would write its number. */
+    @Override
+    public @Nullable ValueSerializer<?> findEnumSerializer(
+        SerializationConfig config,
+        JavaType type,
+        BeanDescription.Supplier bean,
+        JsonFormat.Value format) {
+      return type.hasRawClass(Month.class)
+          ? EnumSerializer.construct(Month.class, config, bean.get(), format)
+          : null;
+    }
+
+    @Override
+    public @Nullable ValueSerializer<?> findArraySerializer(
+        SerializationConfig config,
+        ArrayType type,
+        BeanDescription.Supplier bean,
+        JsonFormat.Value format,
+        TypeSerializer types,
+        ValueSerializer<Object> elements) {
+      return writer(form(type));
+    }
+
+    @Override
+    public @Nullable ValueSerializer<?> findCollectionSerializer(
+        SerializationConfig config,
+        CollectionType type,
+        BeanDescription.Supplier bean,
+        JsonFormat.Value format,
+        TypeSerializer types,
+        ValueSerializer<Object> elements) {
+      return writer(form(type));
+    }
+
+    @Override
+    public @Nullable ValueSerializer<?> findMapSerializer(
+        SerializationConfig config,
+        MapType type,
+        BeanDescription.Supplier bean,
+        JsonFormat.Value format,
+        ValueSerializer<Object> keys,
+        TypeSerializer types,
+        ValueSerializer<Object> values) {
+      return writer(form(type));
+    }
+
+    @Override
+    public @Nullable ValueSerializer<?> findReferenceSerializer(
+        SerializationConfig config,
+        ReferenceType type,
+        BeanDescription.Supplier bean,
+        JsonFormat.Value format,
+        TypeSerializer types,
+        ValueSerializer<Object> content) {
       return writer(form(type));
     }
   }
 
   private final class Readers extends Deserializers.Base {
     @Override
-    public @Nullable JsonDeserializer<?> findArrayDeserializer(
+    public boolean hasDeserializerFor(DeserializationConfig config, Class<?> type) {
+      return false; // Jackson asks only to find out which classes may be created by name.
+    }
+
+    @Override
+    public @Nullable ValueDeserializer<?> findEnumDeserializer(
+        JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
+      if (!type.hasRawClass(Month.class)) {
+        return null;
+      }
+      EnumResolver names = EnumResolver.constructFor(config, bean.getClassInfo());
+      return new EnumDeserializer(names, false, null, names);
+    }
+
+    @Override
+    public @Nullable ValueDeserializer<?> findReferenceDeserializer(
+        ReferenceType type,
+        DeserializationConfig config,
+        BeanDescription.Supplier bean,
+        TypeDeserializer types,
+        ValueDeserializer<?> content) {
+      return reader(type);
+    }
+
+    @Override
+    public @Nullable ValueDeserializer<?> findArrayDeserializer(
         ArrayType type,
         DeserializationConfig config,
-        BeanDescription bean,
+        BeanDescription.Supplier bean,
         TypeDeserializer types,
-        JsonDeserializer<?> elements) {
+        ValueDeserializer<?> elements) {
       return reader(type);
     }
 
     @Override
-    public @Nullable JsonDeserializer<?> findBeanDeserializer(
-        JavaType type, DeserializationConfig config, BeanDescription bean) {
+    public @Nullable ValueDeserializer<?> findBeanDeserializer(
+        JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
       return reader(type);
     }
 
     @Override
-    public @Nullable JsonDeserializer<?> findCollectionDeserializer(
+    public @Nullable ValueDeserializer<?> findCollectionDeserializer(
         CollectionType type,
         DeserializationConfig config,
-        BeanDescription bean,
+        BeanDescription.Supplier bean,
         TypeDeserializer types,
-        JsonDeserializer<?> elements) {
+        ValueDeserializer<?> elements) {
       return reader(type);
     }
 
     @Override
-    public @Nullable JsonDeserializer<?> findMapDeserializer(
+    public @Nullable ValueDeserializer<?> findMapDeserializer(
         MapType type,
         DeserializationConfig config,
-        BeanDescription bean,
+        BeanDescription.Supplier bean,
         KeyDeserializer keys,
         TypeDeserializer types,
-        JsonDeserializer<?> values) {
+        ValueDeserializer<?> values) {
       return reader(type);
     }
   }

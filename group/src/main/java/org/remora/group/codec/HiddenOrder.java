@@ -1,6 +1,5 @@
 package org.remora.group.codec;
 
-import java.io.IOException;
 import java.io.Serializable;
 import java.util.Collection;
 import java.util.Collections;
@@ -56,7 +55,7 @@ public final class HiddenOrder {
    *
    * @throws IllegalArgumentException if its order is unknown
    */
-  static boolean isIn(Object value) throws IOException {
+  static boolean isIn(Object value) {
     if (IGNORED.isBound()) {
       return false;
     }

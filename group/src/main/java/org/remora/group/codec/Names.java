@@ -1,16 +1,18 @@
 package org.remora.group.codec;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.databind.PropertyName;
-import com.fasterxml.jackson.databind.cfg.MapperConfig;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
-import com.fasterxml.jackson.databind.introspect.AnnotatedField;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.EncodedAs;
+import tools.jackson.databind.PropertyName;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedField;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.NopAnnotationIntrospector;
+import tools.jackson.databind.introspect.VisibilityChecker;
 
 /**
  * Gives Jackson the names of {@link EncodedAs}, and hides Jackson's own annotations from it. Those
@@ -34,24 +36,36 @@ final class Names extends NopAnnotationIntrospector {
   }
 
   @Override
-  public @Nullable Object findSerializer(Annotated type) {
+  public @Nullable Object findSerializer(MapperConfig<?> config, Annotated type) {
     return Forms.writer(converted(type));
   }
 
   @Override
-  public @Nullable Object findDeserializer(Annotated type) {
+  public @Nullable Object findDeserializer(MapperConfig<?> config, Annotated type) {
     return Forms.reader(Types.of(type.getRawType()), converted(type));
   }
 
   @Override
-  public @Nullable PropertyName findNameForSerialization(Annotated member) {
+  public @Nullable PropertyName findNameForSerialization(MapperConfig<?> config, Annotated member) {
     EncodedAs name = member.getAnnotation(EncodedAs.class);
     return name == null ? null : PropertyName.construct(name.value());
   }
 
   @Override
-  public @Nullable PropertyName findNameForDeserialization(Annotated member) {
-    return findNameForSerialization(member);
+  public @Nullable PropertyName findNameForDeserialization(
+      MapperConfig<?> config, Annotated member) {
+    return findNameForSerialization(config, member);
+  }
+
+  /** Stored commands may spell a record as the only argument of a constructor or of valueOf. */
+  @Override
+  public VisibilityChecker findAutoDetectVisibility(
+      MapperConfig<?> config, AnnotatedClass type, VisibilityChecker checker) {
+    return type.getRawType().isRecord()
+        ? checker
+            .withCreatorVisibility(Visibility.ANY)
+            .withScalarConstructorVisibility(Visibility.ANY)
+        : checker;
   }
 
   @Override
@@ -72,7 +86,7 @@ final class Names extends NopAnnotationIntrospector {
    * record with a new component as long as that component is not used.
    */
   @Override
-  public JsonInclude.Value findPropertyInclusion(Annotated annotated) {
+  public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated annotated) {
     if (annotated instanceof AnnotatedMember member && member.getDeclaringClass().isRecord()) {
       return JsonInclude.Value.empty()
           .withValueInclusion(

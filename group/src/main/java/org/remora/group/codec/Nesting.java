@@ -1,18 +1,18 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.core.StreamWriteConstraints;
-import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.databind.util.ClassUtil;
-import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
-import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.StreamWriteFeature;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.databind.util.ClassUtil;
+import tools.jackson.dataformat.cbor.CBORFactory;
+import tools.jackson.dataformat.cbor.CBORReadFeature;
 
 /**
  * Gives Jackson's recursion the stack that a value needs. A message that nests too deep is refused,
@@ -30,7 +30,7 @@ final class Nesting {
 
   /** An encoding or decoding that can be repeated. */
   interface Job<T extends @Nullable Object> {
-    T run(JsonFactory factory) throws IOException;
+    T run(TokenStreamFactory factory);
   }
 
   private final boolean state;
@@ -44,8 +44,13 @@ final class Nesting {
   static CBORFactory factory(int depth) {
     return CBORFactory.builder()
         // With the shared table of names, an earlier input could make a later one fail.
-        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+        .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
         .disable(StreamWriteFeature.AUTO_CLOSE_CONTENT) // The bytes of a failure are not used.
+        // These would change the meaning of rare spellings, which stored commands may have.
+        .disable(
+            CBORReadFeature.READ_UNDEFINED_AS_EMBEDDED_OBJECT,
+            CBORReadFeature.READ_SIMPLE_VALUE_AS_EMBEDDED_OBJECT,
+            CBORReadFeature.DECODE_USING_STANDARD_NEGATIVE_BIGINT_ENCODING)
         .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
         .streamReadConstraints(
             StreamReadConstraints.builder()
@@ -56,11 +61,11 @@ final class Nesting {
         .build();
   }
 
-  <T extends @Nullable Object> T run(Job<T> job) throws IOException {
+  <T extends @Nullable Object> T run(Job<T> job) {
     for (int depth = STATE_DEPTH; ; depth = Math.multiplyExact(GROWTH, depth)) {
       try {
         return depth == STATE_DEPTH ? job.run(shallow) : runDeep(job, depth);
-      } catch (IOException e) {
+      } catch (RuntimeException e) {
         if (!state || !isTooDeep(e)) {
           throw e;
         }
@@ -74,22 +79,12 @@ final class Nesting {
         : e != null && isTooDeep(e.getCause());
   }
 
-  private static <T extends @Nullable Object> T runDeep(Job<T> job, int depth) throws IOException {
+  private static <T extends @Nullable Object> T runDeep(Job<T> job, int depth) {
     Executor large =
         task -> new Thread(null, task, "remora-deep-state", depth * STACK_BYTES_PER_LEVEL).start();
     try {
-      return CompletableFuture.supplyAsync(
-              () -> {
-                try {
-                  return job.run(factory(depth));
-                } catch (IOException e) {
-                  throw new CompletionException(e);
-                }
-              },
-              large)
-          .join();
+      return CompletableFuture.supplyAsync(() -> job.run(factory(depth)), large).join();
     } catch (CompletionException e) {
-      ClassUtil.throwIfIOE(e.getCause());
       ClassUtil.throwIfError(e.getCause());
       ClassUtil.throwIfRTE(e.getCause());
       throw e;

@@ -1,8 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -10,6 +7,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.compact.ObjectNumbers;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.util.JsonGeneratorDelegate;
 
 /** The generator of one encoding, with the objects that the encoding has met. */
 final class Output extends JsonGeneratorDelegate {
@@ -54,31 +55,30 @@ final class Output extends JsonGeneratorDelegate {
   /** The mutable objects that are being written as parts of keys. Not used in a message. */
   final Set<Object> inKeys;
 
-  private final JsonFactory factory;
+  private final TokenStreamFactory factory;
 
   /** How many elements of collections were written, and how many may be. */
   long items;
 
   private long itemsMax = Long.MAX_VALUE;
 
-  Output(JsonFactory factory, OutputStream bytes, boolean state, long itemsMax) throws IOException {
+  Output(TokenStreamFactory factory, OutputStream bytes, boolean state, long itemsMax) {
     this(factory, bytes, state, null, null);
     this.itemsMax = itemsMax;
   }
 
   /** An output for the encoding that follows a survey. */
-  Output(Output surveyed, Survey survey, OutputStream bytes) throws IOException {
+  Output(Output surveyed, Survey survey, OutputStream bytes) {
     this(surveyed.factory, bytes, true, survey.ranks(), surveyed);
   }
 
   private Output(
-      JsonFactory factory,
+      TokenStreamFactory factory,
       OutputStream bytes,
       boolean state,
       @Nullable IdentityHashMap<Object, Integer> ranks,
-      @Nullable Output first)
-      throws IOException {
-    super(factory.createGenerator(bytes), false);
+      @Nullable Output first) {
+    super(factory.createGenerator(ObjectWriteContext.empty(), bytes), false);
     this.factory = factory;
     this.ranks = ranks;
     this.first = first;
@@ -92,8 +92,8 @@ final class Output extends JsonGeneratorDelegate {
   }
 
   /** An output for keys that are encoded only to sort them. */
-  Output(Output outer, OutputStream bytes) throws IOException {
-    super(outer.factory.createGenerator(bytes), false);
+  Output(Output outer, OutputStream bytes) {
+    super(outer.factory.createGenerator(ObjectWriteContext.empty(), bytes), false);
     factory = outer.factory;
     ranks = outer.ranks;
     first = outer.first == null ? outer : outer.first;
@@ -105,12 +105,12 @@ final class Output extends JsonGeneratorDelegate {
     sortedCopies = outer.sortedCopies;
     sorting = true;
     // The new generator counts from 0, but runs on the same stack.
-    depth = outer.depth + outer.getOutputContext().getNestingDepth() + 1;
+    depth = outer.depth + outer.streamWriteContext().getNestingDepth() + 1;
     factory.streamWriteConstraints().validateNestingDepth(depth);
   }
 
   /** Passes on the bytes of a key. The objects of the next one are numbered anew. */
-  void endKey() throws IOException {
+  void endKey() {
     flush();
     numbers = numbers.isEmpty() ? numbers : new ObjectNumbers();
     count = 0;
@@ -118,7 +118,7 @@ final class Output extends JsonGeneratorDelegate {
   }
 
   /** Counts the elements of a collection, before any work on them. Sorting writes no bytes. */
-  void countItems(int more) throws TooLarge {
+  void countItems(int more) {
     items += more;
     if (items > itemsMax) {
       throw new TooLarge();
@@ -164,21 +164,21 @@ final class Output extends JsonGeneratorDelegate {
   // Processors differ in the bits of the NaN that they compute.
 
   @Override
-  public void writeNumber(double number) throws IOException {
-    super.writeNumber(Double.isNaN(number) ? Double.NaN : number);
+  public JsonGenerator writeNumber(double number) {
+    return super.writeNumber(Double.isNaN(number) ? Double.NaN : number);
   }
 
   @Override
-  public void writeNumber(float number) throws IOException {
-    super.writeNumber(Float.isNaN(number) ? Float.NaN : number);
+  public JsonGenerator writeNumber(float number) {
+    return super.writeNumber(Float.isNaN(number) ? Float.NaN : number);
   }
 
   @Override
-  public void writeArray(double[] numbers, int offset, int length) throws IOException {
+  public JsonGenerator writeArray(double[] numbers, int offset, int length) {
     writeStartArray(numbers, length);
     for (int i = offset; i < offset + length; i++) {
       writeNumber(numbers[i]);
     }
-    writeEndArray();
+    return writeEndArray();
   }
 }

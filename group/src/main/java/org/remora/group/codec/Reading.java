@@ -1,13 +1,12 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.databind.DeserializationContext;
-import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DeserializationContext;
 
 /**
  * One pass over the bytes of a state, with the objects that it has read.
@@ -42,7 +41,7 @@ final class Reading {
 
   /** Decodes all bytes once. */
   interface Pass {
-    @Nullable Object run(Reading reading) throws IOException;
+    @Nullable Object run(Reading reading);
   }
 
   private Reading(List<@Nullable Object> begun, boolean discards) {
@@ -74,7 +73,7 @@ final class Reading {
   }
 
   /** Runs as many passes as the state needs. */
-  static @Nullable Object complete(Pass pass) throws IOException {
+  static @Nullable Object complete(Pass pass) {
     List<@Nullable Object> begun = new ArrayList<>();
     for (int passes = 1; ; passes++) {
       Reading reading = new Reading(begun, false);

@@ -1,7 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -20,6 +18,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import tools.jackson.databind.JavaType;
 
 /**
  * Encodes one class of exceptions in place of a result: a mark, its name, its message, and its
@@ -82,7 +81,7 @@ final class RefusalCodec {
     for (Field field : of.getDeclaredFields()) {
       if (Shape.isEncoded(field)) {
         String root = name + "." + Types.name(field, field.getName());
-        JavaType declared = TypeFactory.defaultInstance().constructType(field.getGenericType());
+        JavaType declared = Types.FACTORY.constructType(field.getGenericType());
         Types.checkKept(field, root);
         open(field);
         parts.put(root, new Part(field, declared, codecs.message(declared, root)));

@@ -1,30 +1,29 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.stream.Stream;
 import org.remora.group.Removed;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.ser.ValueSerializerModifier;
 
 /** Refuses to encode the enum constants and subtypes that are {@link Removed}. */
 @SuppressWarnings("serial") // Never serialized.
-final class RemovedValues extends BeanSerializerModifier {
+final class RemovedValues extends ValueSerializerModifier {
   @Override
-  public JsonSerializer<?> modifySerializer(
-      SerializationConfig config, BeanDescription bean, JsonSerializer<?> plain) {
+  public ValueSerializer<?> modifySerializer(
+      SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> plain) {
     if (!Types.isRemoved(bean.getBeanClass())) {
       return plain;
     }
-    return new JsonSerializer<Object>() {
+    return new ValueSerializer<Object>() {
       @Override
-      public void serialize(Object value, JsonGenerator out, SerializerProvider provider) {
+      public void serialize(Object value, JsonGenerator out, SerializationContext provider) {
         throw leftOver(bean.getBeanClass().getSimpleName());
       }
     };
@@ -32,21 +31,23 @@ final class RemovedValues extends BeanSerializerModifier {
 
   @Override
   @SuppressWarnings("unchecked") // It gets only constants of its type.
-  public JsonSerializer<?> modifyEnumSerializer(
-      SerializationConfig config, JavaType type, BeanDescription bean, JsonSerializer<?> plain) {
+  public ValueSerializer<?> modifyEnumSerializer(
+      SerializationConfig config,
+      JavaType type,
+      BeanDescription.Supplier bean,
+      ValueSerializer<?> plain) {
     List<String> removed =
         Stream.of(type.getRawClass().getDeclaredFields())
             .filter(Types::isRemoved)
             .map(Field::getName)
             .toList();
-    return new JsonSerializer<Enum<?>>() {
+    return new ValueSerializer<Enum<?>>() {
       @Override
-      public void serialize(Enum<?> value, JsonGenerator out, SerializerProvider provider)
-          throws IOException {
+      public void serialize(Enum<?> value, JsonGenerator out, SerializationContext provider) {
         if (removed.contains(value.name())) {
           throw leftOver(value.name());
         }
-        ((JsonSerializer<Object>) plain).serialize(value, out, provider);
+        ((ValueSerializer<Object>) plain).serialize(value, out, provider);
       }
     };
   }

@@ -1,11 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.util.ClassUtil;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
@@ -36,6 +30,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.util.ClassUtil;
 
 /** The types without parts, and the forms of those that are not left to Jackson. */
 final class Scalars {
@@ -104,7 +103,7 @@ final class Scalars {
   /** A value as a short text. */
   private record Parsed(Function<String, Object> parser, boolean bounded) implements Form {
     @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    public void write(Object value, Output out, SerializationContext provider) {
       String text = Texts.of(value);
       bound(text.length());
       bound(value instanceof BigDecimal number ? number.scale() : 0);
@@ -112,10 +111,10 @@ final class Scalars {
     }
 
     @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+    public Object read(JsonParser in, DeserializationContext context) {
       Form.expect(JsonToken.VALUE_STRING, in.currentToken());
-      bound(in.getTextLength());
-      Object value = parser.apply(in.getText());
+      bound(in.getStringLength());
+      Object value = parser.apply(in.getString());
       bound(value instanceof BigDecimal number ? number.scale() : 0);
       return value;
     }
@@ -130,7 +129,7 @@ final class Scalars {
   /** A string as UTF-8. One with half of a surrogate pair has no UTF-8, and becomes UTF-16. */
   private record Text() implements Form {
     @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    public void write(Object value, Output out, SerializationContext provider) {
       String text = (String) value;
       if (isUnicode(text)) {
         out.writeString(text);
@@ -153,12 +152,12 @@ final class Scalars {
     }
 
     @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+    public Object read(JsonParser in, DeserializationContext context) {
       if (in.hasToken(JsonToken.VALUE_EMBEDDED_OBJECT)) {
         return ByteBuffer.wrap(in.getBinaryValue()).asCharBuffer().toString();
       }
       Form.expect(JsonToken.VALUE_STRING, in.currentToken());
-      return in.getText();
+      return in.getString();
     }
   }
 
@@ -173,7 +172,7 @@ final class Scalars {
   /** A {@link Value} as its bytes, and ⊥ as {@code false}. */
   private record Bytes() implements Form {
     @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    public void write(Object value, Output out, SerializationContext provider) {
       if (((Value) value).isBottom()) {
         out.writeBoolean(false);
       } else {
@@ -182,7 +181,7 @@ final class Scalars {
     }
 
     @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+    public Object read(JsonParser in, DeserializationContext context) {
       if (in.hasToken(JsonToken.VALUE_FALSE)) {
         return Value.BOTTOM;
       }
@@ -194,12 +193,12 @@ final class Scalars {
   /** A value as a text of any length and any characters. */
   record FreeText(Function<String, Object> parser) implements Form {
     @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    public void write(Object value, Output out, SerializationContext provider) {
       new Text().write(Texts.of(value), out, provider);
     }
 
     @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+    public Object read(JsonParser in, DeserializationContext context) {
       return parser.apply((String) new Text().read(in, context));
     }
   }
@@ -207,12 +206,12 @@ final class Scalars {
   /** A {@link BitSet} as its bytes. */
   private record Bits() implements Form {
     @Override
-    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    public void write(Object value, Output out, SerializationContext provider) {
       out.writeBinary(((BitSet) value).toByteArray());
     }
 
     @Override
-    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+    public Object read(JsonParser in, DeserializationContext context) {
       Form.expect(JsonToken.VALUE_EMBEDDED_OBJECT, in.currentToken());
       return BitSet.valueOf(in.getBinaryValue());
     }

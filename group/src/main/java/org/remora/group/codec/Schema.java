@@ -2,15 +2,6 @@ package org.remora.group.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.type.TypeFactory;
-import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,6 +27,19 @@ import org.remora.group.Query;
 import org.remora.group.Removed;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.databind.JacksonModule;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.type.TypeFactory;
+import tools.jackson.databind.util.ClassUtil;
 
 /**
  * The codecs of one service. A command or query is the CBOR array {@code [1, name, fields]}, a
@@ -65,6 +69,15 @@ public final class Schema {
 
   /** The heap that an element of a collection takes, besides its encoding. Never change it. */
   private static final int ITEM_BYTES = 96;
+
+  /** Lets a generator copy byte strings, which Jackson passes to the context as objects. */
+  private static final ObjectWriteContext WITH_BYTES =
+      new ObjectWriteContext.Base() {
+        @Override
+        public void writeValue(JsonGenerator out, Object value) {
+          out.writeBinary((byte[]) value);
+        }
+      };
 
   private final Map<Class<?>, Kind> byClass = new HashMap<>();
   private final Map<Value, Kind> byHeader = new HashMap<>();
@@ -116,7 +129,7 @@ public final class Schema {
     this(program, List.of());
   }
 
-  private Schema(Declared program, List<com.fasterxml.jackson.databind.Module> modules) {
+  private Schema(Declared program, List<JacksonModule> modules) {
     this.program = program;
     Supplier<?> states = program.states == null ? () -> "" : program.states;
     Object first = Objects.requireNonNull(states.get(), "the initial state is null");
@@ -301,7 +314,7 @@ public final class Schema {
 
   /** This schema with the classes of another loader. Its functions stay those of this one. */
   public Schema in(ClassLoader loader) {
-    TypeFactory types = TypeFactory.defaultInstance().withClassLoader(loader);
+    TypeFactory types = Types.FACTORY.withClassLoader(loader);
     UnaryOperator<Class<?>> same =
         type -> types.constructFromCanonical(type.getName()).getRawClass();
     Codec first = codecs.state(types.constructFromCanonical(stateType.toCanonical()));
@@ -374,7 +387,7 @@ public final class Schema {
         .findFirst();
   }
 
-  private Codec.Factory codecsWith(BeanSerializerModifier modifier) {
+  private Codec.Factory codecsWith(ValueSerializerModifier modifier) {
     SimpleModule module = new SimpleModule().setSerializerModifier(modifier);
     return new Codec.Factory(program.comparators, program.conversions, List.of(module));
   }
@@ -627,20 +640,20 @@ public final class Schema {
 
   /** A hash for each field of an encoded state, or for the whole if it has no fields. */
   public SortedMap<String, Long> fieldHashes(InputStream encoded) {
-    JsonFactory factory = Nesting.factory(Integer.MAX_VALUE); // Copying needs no stack.
+    TokenStreamFactory factory = Nesting.factory(Integer.MAX_VALUE); // Copying needs no stack.
     SortedMap<String, Long> hashes = new TreeMap<>();
-    try (JsonParser in = factory.createParser(afterHeader(encoded))) {
+    try (JsonParser in = factory.createParser(ObjectReadContext.empty(), afterHeader(encoded))) {
       if (in.nextToken() != JsonToken.START_OBJECT) {
         hashes.put(stateName, hash(in, factory));
         return hashes;
       }
-      while (in.nextToken() == JsonToken.FIELD_NAME) {
+      while (in.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = stateName + "." + in.currentName();
         in.nextToken();
         hashes.put(name, hash(in, factory));
       }
       return hashes;
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       throw new IllegalArgumentException("the state is malformed", e);
     }
   }
@@ -655,10 +668,11 @@ public final class Schema {
         .orElse(stateName);
   }
 
-  private static long hash(JsonParser in, JsonFactory factory) throws IOException {
+  private static long hash(JsonParser in, TokenStreamFactory factory) {
     CRC32C crc = new CRC32C();
     try (JsonGenerator out =
-        factory.createGenerator(new CheckedOutputStream(OutputStream.nullOutputStream(), crc))) {
+        factory.createGenerator(
+            WITH_BYTES, new CheckedOutputStream(OutputStream.nullOutputStream(), crc))) {
       out.copyCurrentStructure(in);
     }
     return crc.getValue();

@@ -1,14 +1,13 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
 
 /** A value of a sealed type as {@code [name, value]}. The name selects a permitted subtype. */
 final class SealedForm implements Form {
@@ -19,7 +18,7 @@ final class SealedForm implements Form {
   }
 
   @Override
-  public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+  public void write(Object value, Output out, SerializationContext provider) {
     for (Map.Entry<String, Slot> subtype : subtypes.entrySet()) {
       if (subtype.getValue().type.getRawClass().isInstance(value)) {
         out.writeStartArray(value, 2);
@@ -33,12 +32,12 @@ final class SealedForm implements Form {
   }
 
   @Override
-  public @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
+  public @Nullable Object read(JsonParser in, DeserializationContext context) {
     Form.expect(JsonToken.START_ARRAY, in.currentToken());
     Form.expect(JsonToken.VALUE_STRING, in.nextToken());
-    Slot subtype = subtypes.get(in.getText());
+    Slot subtype = subtypes.get(in.getString());
     if (subtype == null) {
-      throw new IllegalArgumentException("this program has no subtype " + in.getText());
+      throw new IllegalArgumentException("this program has no subtype " + in.getString());
     }
     in.nextToken();
     Object value = subtype.read(in, context);

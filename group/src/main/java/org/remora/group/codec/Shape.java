@@ -1,11 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
-import java.io.EOFException;
-import java.io.IOException;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -25,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.databind.JavaType;
 
 /**
  * The names that a program knows: its requests and events, and all fields, subtypes and enum
@@ -164,8 +162,7 @@ public final class Shape {
         if (isEncoded(field) && has.test(field)) {
           fields.put(
               Types.name(field, field.getName()),
-              TypeFactory.defaultInstance()
-                  .resolveMemberType(field.getGenericType(), at.getBindings()));
+              Types.FACTORY.resolveMemberType(field.getGenericType(), at.getBindings()));
         }
       }
     }
@@ -298,18 +295,19 @@ public final class Shape {
     try {
       return MESSAGES
           .run(factory -> {
-            try (JsonParser in = factory.createParser(message.toBytes())) {
+            try (JsonParser in =
+                factory.createParser(ObjectReadContext.empty(), message.toBytes())) {
               Search search = new Search(in);
               search.next();
               search.value(search.part(nodes.get(ROOTS), root));
               if (in.nextToken() != null) {
-                throw new IOException("bytes follow its end");
+                throw new IllegalArgumentException("bytes follow its end");
               }
               return Optional.ofNullable(search.unknown);
             }
           })
           .orElse(null);
-    } catch (IOException | RuntimeException e) {
+    } catch (RuntimeException e) {
       throw Codec.refusal("the " + Codec.printable(root) + " is malformed", e);
     }
   }
@@ -324,10 +322,10 @@ public final class Shape {
     }
 
     /** Moves to the next token; false at the end of an array or object. */
-    boolean next() throws IOException {
+    boolean next() {
       JsonToken token = in.nextToken();
       if (token == null) {
-        throw new EOFException();
+        throw new IllegalArgumentException("it ends too early");
       }
       return !token.isStructEnd();
     }
@@ -340,7 +338,7 @@ public final class Shape {
       return nodes.get(part == null ? PLAIN : part);
     }
 
-    void value(Node node) throws IOException {
+    void value(Node node) {
       JsonToken token = in.currentToken();
       if (node.kind == Kind.FIELDS && token == JsonToken.START_OBJECT) {
         while (next()) {
@@ -350,20 +348,20 @@ public final class Shape {
         }
       } else if (node.kind == Kind.SUBTYPES && token == JsonToken.START_ARRAY) {
         Form.expect(JsonToken.VALUE_STRING, in.nextToken());
-        Node subtype = part(node, in.getText());
+        Node subtype = part(node, in.getString());
         while (next()) {
           value(subtype);
         }
       } else if (node.kind == Kind.ELEMENTS && token == JsonToken.START_ARRAY) {
         elements(node);
       } else if (node.kind == Kind.CONSTANTS && token == JsonToken.VALUE_STRING) {
-        part(node, in.getText());
+        part(node, in.getString());
       } else {
         in.skipChildren();
       }
     }
 
-    private void elements(Node node) throws IOException {
+    private void elements(Node node) {
       boolean isMap = node.parts.containsKey(KEY);
       for (int at = node.parts.containsKey(COMPARATOR) ? -1 : 0; next(); at++) {
         value(part(node, at < 0 ? COMPARATOR : isMap && at % 2 == 0 ? KEY : VALUE));

@@ -1,30 +1,26 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.BeanProperty;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.deser.BeanDeserializer;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
-import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.ser.ContextualSerializer;
-import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
-import com.fasterxml.jackson.databind.type.ArrayType;
-import com.fasterxml.jackson.databind.type.CollectionType;
-import com.fasterxml.jackson.databind.type.MapType;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.compact.ObjectNumbers;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.bean.BeanDeserializer;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.exc.ValueInstantiationException;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.type.ArrayType;
+import tools.jackson.databind.type.CollectionType;
+import tools.jackson.databind.type.MapType;
 
 /**
  * Keeps shared references in a state. If a job is both in a queue and in a map, a change of it must
@@ -51,67 +47,69 @@ final class Sharing {
   }
 
   /** Wraps the serializers of objects, arrays and containers. */
-  static final class Writers extends BeanSerializerModifier {
+  static final class Writers extends ValueSerializerModifier {
     private static final long serialVersionUID = 1;
 
     @Override
-    public JsonSerializer<?> modifySerializer(
-        SerializationConfig config, BeanDescription bean, JsonSerializer<?> plain) {
+    public ValueSerializer<?> modifySerializer(
+        SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> plain) {
       Class<?> type = bean.getBeanClass();
       return isNumbered(type) ? new Writer(plain, type) : plain;
     }
 
     @Override
-    public JsonSerializer<?> modifyArraySerializer(
-        SerializationConfig config, ArrayType type, BeanDescription bean, JsonSerializer<?> plain) {
+    public ValueSerializer<?> modifyArraySerializer(
+        SerializationConfig config,
+        ArrayType type,
+        BeanDescription.Supplier bean,
+        ValueSerializer<?> plain) {
       return new Writer(plain, null);
     }
 
     @Override
-    public JsonSerializer<?> modifyCollectionSerializer(
+    public ValueSerializer<?> modifyCollectionSerializer(
         SerializationConfig config,
         CollectionType type,
-        BeanDescription bean,
-        JsonSerializer<?> plain) {
+        BeanDescription.Supplier bean,
+        ValueSerializer<?> plain) {
       return new Writer(plain, null);
     }
 
     @Override
-    public JsonSerializer<?> modifyMapSerializer(
-        SerializationConfig config, MapType type, BeanDescription bean, JsonSerializer<?> plain) {
+    public ValueSerializer<?> modifyMapSerializer(
+        SerializationConfig config,
+        MapType type,
+        BeanDescription.Supplier bean,
+        ValueSerializer<?> plain) {
       return new Writer(plain, null);
     }
   }
 
-  private static final class Writer extends JsonSerializer<Object>
-      implements ResolvableSerializer, ContextualSerializer {
-    private final JsonSerializer<Object> plain;
+  private static final class Writer extends ValueSerializer<Object> {
+    private final ValueSerializer<Object> plain;
 
     /** The class that values must have; null for arrays and containers. */
     private final @Nullable Class<?> exact;
 
     @SuppressWarnings("unchecked") // It gets only values of its type.
-    Writer(JsonSerializer<?> plain, @Nullable Class<?> exact) {
-      this.plain = (JsonSerializer<Object>) plain;
+    Writer(ValueSerializer<?> plain, @Nullable Class<?> exact) {
+      this.plain = (ValueSerializer<Object>) plain;
       this.exact = exact;
     }
 
     @Override
-    public void resolve(SerializerProvider provider) throws JsonMappingException {
-      if (plain instanceof ResolvableSerializer resolvable) {
-        resolvable.resolve(provider);
-      }
+    public void resolve(SerializationContext provider) {
+      plain.resolve(provider);
     }
 
     @Override
-    public JsonSerializer<?> createContextual(SerializerProvider provider, BeanProperty property)
-        throws JsonMappingException {
+    public ValueSerializer<?> createContextual(
+        SerializationContext provider, BeanProperty property) {
       return new Writer(provider.handleSecondaryContextualization(plain, property), exact);
     }
 
     @Override
-    public void serialize(Object value, JsonGenerator generator, SerializerProvider provider)
-        throws IOException {
+    public void serialize(Object value, JsonGenerator generator, SerializationContext provider) {
       Output out = (Output) generator;
       if (exact != null && value.getClass() != exact) {
         throw new IllegalArgumentException(
@@ -157,61 +155,58 @@ final class Sharing {
   }
 
   /** Wraps the deserializers of the same types as {@link Writers}. */
-  static final class Readers extends BeanDeserializerModifier {
+  static final class Readers extends ValueDeserializerModifier {
     private static final long serialVersionUID = 1;
 
     @Override
-    public JsonDeserializer<?> modifyDeserializer(
-        DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> plain) {
+    public ValueDeserializer<?> modifyDeserializer(
+        DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> plain) {
       return isNumbered(bean.getBeanClass()) ? new Reader(plain, bean.getBeanClass()) : plain;
     }
 
     @Override
-    public JsonDeserializer<?> modifyArrayDeserializer(
+    public ValueDeserializer<?> modifyArrayDeserializer(
         DeserializationConfig config,
         ArrayType type,
-        BeanDescription bean,
-        JsonDeserializer<?> plain) {
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> plain) {
       return new Reader(plain, type.getRawClass());
     }
 
     @Override
-    public JsonDeserializer<?> modifyCollectionDeserializer(
+    public ValueDeserializer<?> modifyCollectionDeserializer(
         DeserializationConfig config,
         CollectionType type,
-        BeanDescription bean,
-        JsonDeserializer<?> plain) {
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> plain) {
       return new Reader(plain, type.getRawClass());
     }
 
     @Override
-    public JsonDeserializer<?> modifyMapDeserializer(
+    public ValueDeserializer<?> modifyMapDeserializer(
         DeserializationConfig config,
         MapType type,
-        BeanDescription bean,
-        JsonDeserializer<?> plain) {
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> plain) {
       return new Reader(plain, type.getRawClass());
     }
   }
 
   private static final class Reader extends DelegatingDeserializer {
-    private static final long serialVersionUID = 1;
-
     private final Class<?> type;
 
-    Reader(JsonDeserializer<?> plain, Class<?> type) {
+    Reader(ValueDeserializer<?> plain, Class<?> type) {
       super(plain);
       this.type = type;
     }
 
     @Override
-    protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> plain) {
+    protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> plain) {
       return new Reader(plain, type);
     }
 
     @Override
-    public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
-        throws IOException {
+    public @Nullable Object deserialize(JsonParser in, DeserializationContext context) {
       Reading reading = Reading.of(context);
       if (in.hasToken(JsonToken.VALUE_NUMBER_INT)) {
         return reading.resolve(in.getIntValue(), type);
@@ -239,16 +234,15 @@ final class Sharing {
       return value;
     }
 
-    private @Nullable Object readRecord(JsonParser in, DeserializationContext context)
-        throws IOException {
+    private @Nullable Object readRecord(JsonParser in, DeserializationContext context) {
       Form.expect(JsonToken.START_OBJECT, in.currentToken());
-      int depth = in.getParsingContext().getNestingDepth();
+      int depth = in.streamReadContext().getNestingDepth();
       try {
         return _delegatee.deserialize(in, context);
       } catch (ValueInstantiationException refused) {
         Reading.postponeOrThrow(refused, context);
         // Jackson calls the constructor after the last component, or at the end of the record.
-        if (in.getParsingContext().getNestingDepth() >= depth) {
+        if (in.streamReadContext().getNestingDepth() >= depth) {
           Form.expect(JsonToken.END_OBJECT, in.nextToken());
         }
         return null;

@@ -1,14 +1,13 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
 
 /**
  * A place inside a {@link Form} for a value of a declared type, or null. The type's serializer is
@@ -16,27 +15,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class Slot {
   final JavaType type;
-  private volatile @Nullable JsonSerializer<Object> serializer;
-  private volatile @Nullable JsonDeserializer<Object> deserializer;
+  private volatile @Nullable ValueSerializer<Object> serializer;
+  private volatile @Nullable ValueDeserializer<Object> deserializer;
 
   Slot(JavaType type) {
     this.type = type;
   }
 
-  void write(@Nullable Object value, Output out, SerializerProvider provider) throws IOException {
+  void write(@Nullable Object value, Output out, SerializationContext provider) {
     if (value == null) {
       out.writeNull();
       return;
     }
-    JsonSerializer<Object> known = serializer;
+    ValueSerializer<Object> known = serializer;
     if (known == null) {
-      known = provider.findValueSerializer(type, null);
+      known = provider.findContentValueSerializer(type, null);
       serializer = known;
     }
     known.serialize(value, out, provider);
   }
 
-  @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
+  @Nullable Object read(JsonParser in, DeserializationContext context) {
     JsonToken token = in.currentToken();
     if (token == null || token.isStructEnd()) {
       throw new IllegalArgumentException("a value is missing");
@@ -44,7 +43,7 @@ final class Slot {
     if (token == JsonToken.VALUE_NULL) {
       return null;
     }
-    JsonDeserializer<Object> known = deserializer;
+    ValueDeserializer<Object> known = deserializer;
     if (known == null) {
       known = context.findContextualValueDeserializer(type, null);
       deserializer = known;

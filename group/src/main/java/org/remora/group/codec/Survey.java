@@ -1,7 +1,6 @@
 package org.remora.group.codec;
 
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,7 +28,7 @@ final class Survey extends OutputStream {
   private record Open(Node node, ByteArrayOutputStream label) {}
 
   /** Ends an encoding whose keys cannot be sorted by their bytes: they tie, or lead to a cycle. */
-  static final class Needed extends IOException {
+  static final class Needed extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     static boolean caused(@Nullable Throwable e) {
@@ -52,7 +51,7 @@ final class Survey extends OutputStream {
   }
 
   /** Notes a reference. Returns true if the object is new: then write it, and call {@link #end}. */
-  boolean beginObject(Object value, Output out) throws IOException {
+  boolean beginObject(Object value, Output out) {
     out.flush();
     write(EDGE);
     boolean known = objects.containsKey(value);
@@ -66,17 +65,17 @@ final class Survey extends OutputStream {
   }
 
   /** Begins an entry. The edges to all entries of a table get the same label. */
-  void beginEntry(Output out) throws IOException {
+  void beginEntry(Output out) {
     begin(new Node(), out);
   }
 
-  private void begin(Node node, Output out) throws IOException {
+  private void begin(Node node, Output out) {
     out.flush();
     open.element().node.link(open.element().label.size(), node);
     open.push(new Open(node, new ByteArrayOutputStream()));
   }
 
-  void end(Output out) throws IOException {
+  void end(Output out) {
     out.flush();
     Open ended = open.pop();
     byLabel.computeIfAbsent(ended.label.toByteArray(), any -> new ArrayList<>(1)).add(ended.node);

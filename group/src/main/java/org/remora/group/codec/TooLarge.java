@@ -1,12 +1,11 @@
 package org.remora.group.codec;
 
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Ends an encoding that may take only a short time. */
-final class TooLarge extends IOException {
+final class TooLarge extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   static boolean caused(@Nullable Throwable e) {
@@ -18,12 +17,12 @@ final class TooLarge extends IOException {
     buffer.reset();
     return new OutputStream() {
       @Override
-      public void write(int oneByte) throws IOException {
-        write(new byte[] {(byte) oneByte});
+      public void write(int oneByte) {
+        write(new byte[] {(byte) oneByte}, 0, 1);
       }
 
       @Override
-      public void write(byte[] bytes, int from, int length) throws IOException {
+      public void write(byte[] bytes, int from, int length) {
         if (length > bytesMax - buffer.size()) {
           throw new TooLarge();
         }

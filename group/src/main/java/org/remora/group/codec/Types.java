@@ -1,7 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -14,10 +12,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.remora.group.EncodedAs;
 import org.remora.group.Removed;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.type.TypeFactory;
 
 /** Finds out from declarations alone whether the values of a type can be encoded and rebuilt. */
 public final class Types {
-  private static final TypeFactory FACTORY = TypeFactory.defaultInstance();
+  static final TypeFactory FACTORY = TypeFactory.createDefaultInstance();
   private static final String OR_CONVERT = ", or convert it with Service.withType";
 
   private final Set<JavaType> checked = new HashSet<>();

@@ -1,8 +1,5 @@
 package org.remora.group.codec;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.OutputStream;
@@ -28,6 +25,9 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.type.TypeFactory;
 
 /**
  * The JDK's views of another collection or of an array. A state holds a view as {@code [name,
@@ -106,7 +106,7 @@ enum View {
 
   /** The declared type of the backing collection or array, given that of the view. */
   JavaType backingType(JavaType view) {
-    TypeFactory types = TypeFactory.defaultInstance();
+    TypeFactory types = Types.FACTORY;
     JavaType content = view.getContentType();
     return switch (this) {
       case ARRAY_AS_LIST -> types.constructArrayType(content);
@@ -120,8 +120,7 @@ enum View {
   }
 
   /** Writes the collection or array behind a view into a slot of the {@link #backingType}. */
-  void writeBacking(Object view, Slot slot, Output out, SerializerProvider provider)
-      throws IOException {
+  void writeBacking(Object view, Slot slot, Output out, SerializationContext provider) {
     Object backing = this == KEY_SET ? out.detached().map((Set<?>) view) : firstField(view);
     boolean sharing = out.sharing;
     // Serialization replaces immutable collections and EnumSets by proxies.
@@ -141,7 +140,7 @@ enum View {
   }
 
   /** No method returns the backing collection, but the documented serial form begins with it. */
-  static Object firstField(Object view) throws IOException {
+  static Object firstField(Object view) {
     List<Object> met = new ArrayList<>();
     try (ObjectOutputStream probe =
         new ObjectOutputStream(OutputStream.nullOutputStream()) {
@@ -156,6 +155,8 @@ enum View {
           }
         }) {
       probe.writeObject(view);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
     }
     return met.get(1);
   }

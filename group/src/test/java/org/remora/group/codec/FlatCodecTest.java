@@ -2,7 +2,6 @@ package org.remora.group.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.group.EncodedAs;
 import org.remora.memory.Value;
 import org.remora.tests.support.Search;
+import tools.jackson.databind.module.SimpleModule;
 
 /** The short cut gives the bytes, the objects and the errors that Jackson alone gives. */
 final class FlatCodecTest {

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.group.codec.Graphs.SEED;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
@@ -45,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Value;
+import tools.jackson.databind.JavaType;
 
 /** The built-in types without parts, and the types that a service converts. */
 class ScalarsTest {
@@ -53,7 +52,7 @@ class ScalarsTest {
   record Box<T>(T content) {}
 
   private static JavaType boxOf(Class<?> type) {
-    return TypeFactory.defaultInstance().constructParametricType(Box.class, type);
+    return Types.FACTORY.constructParametricType(Box.class, type);
   }
 
   private static List<Codec> both(Codec.Factory codecs, JavaType type) {
@@ -187,8 +186,7 @@ class ScalarsTest {
             new AtomicInteger(),
             new AtomicBoolean(true),
             BitSet.valueOf(new long[] {5}))) {
-      JavaType type =
-          TypeFactory.defaultInstance().constructCollectionType(List.class, value.getClass());
+      JavaType type = Types.FACTORY.constructCollectionType(List.class, value.getClass());
       List<?> restored = (List<?>) copy(CODECS.state(type), List.of(value, value));
       assertThat(restored.get(1)).isSameAs(restored.get(0)).hasToString(value.toString());
       assertThat(copy(CODECS.message(type, "list"), List.of(value))).hasToString("[" + value + "]");
@@ -201,7 +199,7 @@ class ScalarsTest {
     }
 
     static JavaType type(Class<?> content) {
-      return TypeFactory.defaultInstance().constructParametricType(Uses.class, content);
+      return Types.FACTORY.constructParametricType(Uses.class, content);
     }
   }
 

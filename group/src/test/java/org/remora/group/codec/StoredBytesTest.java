@@ -34,6 +34,7 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -46,8 +47,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.remora.group.Command;
 import org.remora.group.EncodedAs;
 import org.remora.memory.Value;
 
@@ -248,6 +251,111 @@ class StoredBytesTest {
     }
   }
 
+  record Overloaded(String a, int b) {
+    public Overloaded() {
+      this("none", 1);
+    }
+
+    public Overloaded(long other) {
+      this("long", 2);
+    }
+
+    private Overloaded(String a) {
+      this(a, 3);
+    }
+
+    public Overloaded(int b, String a) {
+      this(a, 4);
+    }
+
+    public static Overloaded of(String a, int b) {
+      return new Overloaded(a, 5);
+    }
+
+    @Override
+    public int b() {
+      return b + 1;
+    }
+  }
+
+  record Single(long a) {
+    public Single(String text) {
+      this(text.length());
+    }
+
+    public static Single fromString(String text) {
+      return new Single(-1);
+    }
+  }
+
+  record Swapped(@EncodedAs("b") int a, @EncodedAs("a") String b, int _c, int setD, int d) {}
+
+  record Walked(List<Integer> a) implements Iterable<Integer> {
+    @Override
+    public Iterator<Integer> iterator() {
+      return a.iterator();
+    }
+  }
+
+  record Hollow() implements Iterable<Integer> {
+    @Override
+    public Iterator<Integer> iterator() {
+      return List.of(1).iterator();
+    }
+  }
+
+  /** A bean with public members, and interfaces that Jackson knows. */
+  public static final class Bean implements Iterable<String>, AutoCloseable, Supplier<String> {
+    public boolean isOn = true;
+    public String value = "v";
+    public transient int hidden = 1;
+    Month month = Month.JUNE;
+    Map<Month, char[]> byMonth = Map.of(Month.APRIL, new char[] {'a'});
+    Figure[] figures = {Blank.BLANK, new Dot()};
+    Value[] values = {Value.BOTTOM, Value.EMPTY};
+
+    public Bean() {}
+
+    public Bean(String value) {
+      this.value = value + value;
+    }
+
+    public static Bean valueOf(int number) {
+      return new Bean("number");
+    }
+
+    public boolean isOn() {
+      return false;
+    }
+
+    public int getHidden() {
+      return hidden;
+    }
+
+    public void setHidden(int hidden) {
+      this.hidden = hidden;
+    }
+
+    @Override
+    public String get() {
+      return "got";
+    }
+
+    @Override
+    public Iterator<String> iterator() {
+      return List.of(value).iterator();
+    }
+
+    @Override
+    public void close() {
+      value = "closed";
+    }
+  }
+
+  private static Figure nested(int circles) {
+    return circles == 0 ? null : new Circle(0, nested(circles - 1));
+  }
+
   private static final Codec.Factory CODECS =
       new Codec.Factory(
           Map.of(),
@@ -373,7 +481,14 @@ class StoredBytesTest {
         "text",
         new byte[9_000],
         new int[] {1},
-        new String[] {"a"});
+        new String[] {"a"},
+        new Overloaded("a", 0),
+        new Single(1),
+        new Swapped(1, "b", 2, 3, 4),
+        new Walked(List.of(1)),
+        new Hollow(),
+        new Bean(),
+        nested(32));
   }
 
   @Test
@@ -382,6 +497,36 @@ class StoredBytesTest {
       assertThat(lines((input, verdict) -> {}))
           .containsExactlyElementsOf(new String(stored.readAllBytes(), UTF_8).lines().toList());
     }
+  }
+
+  record Touch() implements Command<Empty, Void> {
+    @Override
+    public Void applyTo(Empty state) {
+      return null;
+    }
+  }
+
+  /** Replicas compare these hashes to name the field in which they differ. */
+  @Test
+  void theHashesOfFieldsStayTheSame() {
+    Schema schema =
+        new Schema(
+            new Schema.Declared(
+                Empty::new,
+                List.of(Touch.class),
+                Map.of(),
+                Map.of(),
+                List.of(),
+                List.of(),
+                null,
+                List.of(),
+                0,
+                false));
+    // {b: no bytes, s: "", z: true}
+    byte[] state = HEX.parseHex("8201bf616240617360617af5ff");
+    assertThat(schema.fieldHashes(new ByteArrayInputStream(state)))
+        .isEqualTo(
+            Map.of("Empty.b", 319_180_525L, "Empty.s", 867_942_451L, "Empty.z", 2_497_849_400L));
   }
 
   /** For each sample and codec: its bytes, and a checksum of the verdicts on other bytes. */

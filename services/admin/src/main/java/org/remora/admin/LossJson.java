@@ -1,11 +1,11 @@
 package org.remora.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.remora.admin.text.JsonText;
 import org.remora.crash.log.LossReport;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Writes a {@link LossReport} as a JSON object. The report says how much of the log each member
@@ -20,7 +20,7 @@ public final class LossJson {
 
   /** Writes the fields of the report into an open object. */
   public static void write(LossReport report, JsonGenerator json) throws IOException {
-    json.writeStringField("loss", report.loss().name());
+    json.writeStringProperty("loss", report.loss().name());
     write("replicas", report.replicas(), json);
     write("entries", report.entries(), json);
     write("incomplete", report.incomplete(), json);
@@ -31,7 +31,7 @@ public final class LossJson {
   /** Writes a list of numbers into an open object. */
   public static void write(String name, List<? extends Number> numbers, JsonGenerator json)
       throws IOException {
-    json.writeArrayFieldStart(name);
+    json.writeArrayPropertyStart(name);
     for (Number number : numbers) {
       json.writeNumber(number.longValue());
     }

@@ -71,7 +71,7 @@ public final class Response {
       return this;
     }
     String text = new String(body.toBytes(), StandardCharsets.UTF_8);
-    return json(code, JsonText.object(json -> json.writeStringField("error", text)));
+    return json(code, JsonText.object(json -> json.writeStringProperty("error", text)));
   }
 
   /** The HTTP status. */

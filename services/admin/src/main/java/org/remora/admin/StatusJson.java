@@ -1,6 +1,5 @@
 package org.remora.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -8,6 +7,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.FaultStatus;
 import org.remora.log.LogStatus;
+import tools.jackson.core.JsonGenerator;
 
 /** Writes the status of a replica and of its service as a JSON object. */
 final class StatusJson {
@@ -16,12 +16,12 @@ final class StatusJson {
   /** The fields that every log has. */
   static String of(LogStatus status, Health health, Map<String, ?> service) {
     return JsonText.object(json -> {
-      json.writeNumberField("replica", status.process());
-      json.writeStringField("health", health.word());
-      json.writeBooleanField("leads", status.leads());
-      json.writeNumberField("leader", status.leader());
-      json.writeNumberField("term", status.term());
-      json.writeNumberField("applied", status.applied());
+      json.writeNumberProperty("replica", status.process());
+      json.writeStringProperty("health", health.word());
+      json.writeBooleanProperty("leads", status.leads());
+      json.writeNumberProperty("leader", status.leader());
+      json.writeNumberProperty("term", status.term());
+      json.writeNumberProperty("applied", status.applied());
       JsonText.write(service, json);
       detail(health, json);
     });
@@ -42,19 +42,19 @@ final class StatusJson {
 
   static String of(ReplicaStatus status, long stored, Health health, Map<String, ?> service) {
     return JsonText.object(json -> {
-      json.writeNumberField("replica", status.process());
-      json.writeStringField("health", health.word());
-      json.writeBooleanField("leads", status.leads());
-      json.writeNumberField("leader", status.leader());
-      json.writeNumberField("term", status.proposal());
-      json.writeNumberField("applied", status.applied());
-      json.writeNumberField("decided", status.decided());
-      json.writeNumberField("stored", stored);
-      json.writeStringField("log", status.log());
+      json.writeNumberProperty("replica", status.process());
+      json.writeStringProperty("health", health.word());
+      json.writeBooleanProperty("leads", status.leads());
+      json.writeNumberProperty("leader", status.leader());
+      json.writeNumberProperty("term", status.proposal());
+      json.writeNumberProperty("applied", status.applied());
+      json.writeNumberProperty("decided", status.decided());
+      json.writeNumberProperty("stored", stored);
+      json.writeStringProperty("log", status.log());
       JsonText.write(service, json);
-      json.writeBooleanField("followsMachines", true);
-      json.writeNumberField("sessions", status.sessions());
-      json.writeBooleanField("mayRestartNext", status.mayRestartNext());
+      json.writeBooleanProperty("followsMachines", true);
+      json.writeNumberProperty("sessions", status.sessions());
+      json.writeBooleanProperty("mayRestartNext", status.mayRestartNext());
       LossJson.write("replicas", status.configuration().replicas().stream().boxed().toList(), json);
       LossJson.write("memories", status.configuration().deciding().stream().boxed().toList(), json);
       LossJson.write("appliedBy", status.appliedBy(), json);
@@ -68,7 +68,7 @@ final class StatusJson {
 
   private static void detail(Health health, JsonGenerator json) throws IOException {
     if (!health.detail().isEmpty()) {
-      json.writeStringField("detail", health.detail());
+      json.writeStringProperty("detail", health.detail());
     }
   }
 }

@@ -49,9 +49,9 @@ public record KeyPage(List<String> keys, boolean more) {
 
   String json() {
     return JsonText.line(json -> {
-      json.writeFieldName("keys");
+      json.writeName("keys");
       json.writeArray(keys.toArray(String[]::new), 0, keys.size());
-      json.writeBooleanField("more", more);
+      json.writeBooleanProperty("more", more);
     });
   }
 

@@ -1,28 +1,47 @@
 package org.remora.testing.edit;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.dataformat.cbor.CBORFactory;
+import tools.jackson.dataformat.cbor.CBORReadFeature;
+import tools.jackson.dataformat.cbor.CBORWriteFeature;
 
 /** Reads JSON and CBOR into maps and lists, and writes them back. */
 final class Documents {
-  static final Documents JSON = new Documents(new JsonFactory());
-  static final Documents CBOR = new Documents(new CBORFactory());
+  // Never change these settings: a printed plan must repeat the same edits.
+  static final Documents JSON =
+      new Documents(
+          JsonFactory.builder()
+              .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+              .build());
+  static final Documents CBOR =
+      new Documents(
+          CBORFactory.builder()
+              .disable(
+                  CBORReadFeature.READ_UNDEFINED_AS_EMBEDDED_OBJECT,
+                  CBORReadFeature.READ_SIMPLE_VALUE_AS_EMBEDDED_OBJECT,
+                  CBORReadFeature.DECODE_USING_STANDARD_NEGATIVE_BIGINT_ENCODING)
+              .disable(CBORWriteFeature.ENCODE_USING_STANDARD_NEGATIVE_BIGINT_ENCODING)
+              .build());
 
-  private final JsonFactory factory;
+  private final TokenStreamFactory factory;
 
-  private Documents(JsonFactory factory) {
+  private Documents(TokenStreamFactory factory) {
     this.factory = factory;
   }
 
@@ -34,16 +53,16 @@ final class Documents {
         : (first != '{' && first != '[') || bytes.byteAt(bytes.length() - 1) <= ' ') {
       return null;
     }
-    try (JsonParser parser = factory.createParser(bytes.toBytes())) {
+    try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), bytes.toBytes())) {
       parser.nextToken();
       Object document = read(parser, bytes);
       return parser.nextToken() == null ? document : null;
-    } catch (IOException | RuntimeException otherFormat) {
+    } catch (RuntimeException otherFormat) {
       return null;
     }
   }
 
-  private @Nullable Object read(JsonParser parser, Value bytes) throws IOException {
+  private @Nullable Object read(JsonParser parser, Value bytes) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
         Map<Object, @Nullable Object> fields = new LinkedHashMap<>();
@@ -71,7 +90,7 @@ final class Documents {
               ? Long.valueOf(parser.getLongValue())
               : parser.getNumberValue();
       case VALUE_NUMBER_FLOAT -> parser.getNumberValue();
-      case VALUE_STRING -> parser.getText();
+      case VALUE_STRING -> parser.getString();
       case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
       default -> parser.getEmbeddedObject();
     };
@@ -79,34 +98,43 @@ final class Documents {
 
   Value write(Object document) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (JsonGenerator generator = factory.createGenerator(bytes)) {
+    try (JsonGenerator generator = factory.createGenerator(ObjectWriteContext.empty(), bytes)) {
       write(generator, document);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
     return Value.of(bytes.toByteArray());
   }
 
-  private static void write(JsonGenerator generator, @Nullable Object object) throws IOException {
-    if (object instanceof Map<?, ?> fields) {
-      generator.writeStartObject(fields, fields.size());
-      for (Map.Entry<?, ?> field : fields.entrySet()) {
-        if (field.getKey() instanceof Long integer) {
-          generator.writeFieldId(integer);
-        } else {
-          generator.writeFieldName((String) field.getKey());
+  private static void write(JsonGenerator generator, @Nullable Object object) {
+    switch (object) {
+      case Map<?, ?> fields -> {
+        generator.writeStartObject(fields, fields.size());
+        for (Map.Entry<?, ?> field : fields.entrySet()) {
+          if (field.getKey() instanceof Long integer) {
+            generator.writePropertyId(integer);
+          } else {
+            generator.writeName((String) field.getKey());
+          }
+          write(generator, field.getValue());
         }
-        write(generator, field.getValue());
+        generator.writeEndObject();
       }
-      generator.writeEndObject();
-    } else if (object instanceof List<?> elements) {
-      generator.writeStartArray(elements, elements.size());
-      for (Object element : elements) {
-        write(generator, element);
+      case List<?> elements -> {
+        generator.writeStartArray(elements, elements.size());
+        for (Object element : elements) {
+          write(generator, element);
+        }
+        generator.writeEndArray();
       }
-      generator.writeEndArray();
-    } else {
-      generator.writeObject(object);
+      case null -> generator.writeNull();
+      case String text -> generator.writeString(text);
+      case Boolean flag -> generator.writeBoolean(flag);
+      case byte[] bytes -> generator.writeBinary(bytes);
+      case Double number -> generator.writeNumber(number);
+      case Float number -> generator.writeNumber(number);
+      case BigInteger number -> generator.writeNumber(number);
+      case BigDecimal number -> generator.writeNumber(number);
+      case Number number -> generator.writeNumber(number.longValue());
+      default -> throw new IllegalStateException("a document cannot hold " + object.getClass());
     }
   }
 }

@@ -1,8 +1,5 @@
 package org.remora.testing.corpus;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
@@ -23,6 +20,8 @@ import org.remora.testing.Program;
 import org.remora.testing.Requirement;
 import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Agreement in the manner of QBFT: rounds, timers, signed JSON records and certificates. */
 final class Rounds implements Program {
@@ -43,7 +42,7 @@ final class Rounds implements Program {
   private static final int COMMIT = 3;
   private static final int CHANGE = 4;
   private static final List<String> TYPES = List.of("propose", "prepare", "commit", "change");
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMapper.builderWithJackson2Defaults().build();
   private static final long TIMEOUT = 10 * Clock.DELAY_NANOS;
 
   /** A message. The signature covers all fields but the proof. */
@@ -89,17 +88,13 @@ final class Rounds implements Program {
   }
 
   static Value encode(Msg m) {
-    try {
-      return Value.of(JSON.writeValueAsBytes(m));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Value.of(JSON.writeValueAsBytes(m));
   }
 
   static Optional<Msg> decode(Value bytes) {
     try {
       return Optional.ofNullable(JSON.readValue(bytes.toBytes(), Msg.class)).filter(Rounds::whole);
-    } catch (IOException | RuntimeException garbage) {
+    } catch (RuntimeException garbage) {
       return Optional.empty();
     }
   }

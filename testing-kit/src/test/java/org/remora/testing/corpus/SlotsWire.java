@@ -1,9 +1,6 @@
 package org.remora.testing.corpus;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
@@ -14,11 +11,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The messages of {@link Slots}: JSON without empty fields, with digests and signatures in hex. */
 final class SlotsWire {
   private static final ObjectMapper JSON =
-      new ObjectMapper().setDefaultPropertyInclusion(JsonInclude.Include.NON_EMPTY);
+      JsonMapper.builderWithJackson2Defaults()
+          .changeDefaultPropertyInclusion(_ ->
+              JsonInclude.Value.construct(
+                  JsonInclude.Include.NON_EMPTY, JsonInclude.Include.NON_EMPTY))
+          .build();
   private static final HexFormat HEX = HexFormat.of();
   private static final int TEXT_MAX = 64;
 
@@ -134,7 +138,7 @@ final class SlotsWire {
   static Optional<Envelope> decode(Value bytes) {
     try {
       return Optional.ofNullable(JSON.readValue(bytes.toBytes(), Envelope.class));
-    } catch (IOException garbage) {
+    } catch (JacksonException garbage) {
       return Optional.empty();
     }
   }
@@ -156,11 +160,7 @@ final class SlotsWire {
   }
 
   private static Value json(Record record) {
-    try {
-      return Value.of(JSON.writeValueAsBytes(record));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Value.of(JSON.writeValueAsBytes(record));
   }
 
   private static <T> List<T> orEmpty(@Nullable List<T> list) {

@@ -3,8 +3,6 @@ package org.remora.tests.fabric;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.support.Await.await;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -14,6 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Processes;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** The three orderer processes of a new network. Each hosts a memory, and writes a log file. */
 final class Orderers implements AutoCloseable {
@@ -39,11 +40,13 @@ final class Orderers implements AutoCloseable {
     }
     Process init = program(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     List<Integer> ports = new ArrayList<>();
-    try (JsonParser json = new JsonFactory().createParser(init.getInputStream().readAllBytes())) {
+    try (JsonParser json =
+        new JsonFactory()
+            .createParser(ObjectReadContext.empty(), init.getInputStream().readAllBytes())) {
       while (json.nextToken() != null) {
-        if (json.getParsingContext().pathAsPointer().toString().matches("/orderers/\\d+/clients")
+        if (json.streamReadContext().pathAsPointer().toString().matches("/orderers/\\d+/clients")
             && json.currentToken().isScalarValue()) {
-          ports.add(Integer.valueOf(json.getText().replaceFirst(".*:", "")));
+          ports.add(Integer.valueOf(json.getString().replaceFirst(".*:", "")));
         }
       }
     }

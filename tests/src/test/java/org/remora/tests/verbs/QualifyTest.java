@@ -3,8 +3,6 @@ package org.remora.tests.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -26,6 +24,8 @@ import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
 import org.remora.verbs.CardProbe;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** {@code remora qualify} and {@code remora bench log --over rdma} on the played card. */
 @Integration

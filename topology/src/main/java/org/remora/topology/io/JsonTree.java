@@ -1,8 +1,5 @@
 package org.remora.topology.io;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -10,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.topology.BadGraphException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * A JSON object in memory, with typed access to its fields. An error message says which field is
@@ -27,7 +26,7 @@ public final class JsonTree {
   }
 
   /** Reads the parser's next object. */
-  public static JsonTree read(JsonParser parser) throws IOException {
+  public static JsonTree read(JsonParser parser) {
     parser.nextToken();
     if (value(parser, 0) instanceof Map<?, ?> map) {
       return new JsonTree("", map);
@@ -35,7 +34,7 @@ public final class JsonTree {
     throw new BadGraphException("line 1: a graph must be one JSON object");
   }
 
-  private static Object value(JsonParser parser, int depth) throws IOException {
+  private static Object value(JsonParser parser, int depth) {
     JsonToken token = parser.currentToken();
     if (token == null || depth > DEPTH_MAX) {
       int line = parser.currentLocation().getLineNr();
@@ -49,7 +48,7 @@ public final class JsonTree {
     return switch (token) {
       case START_OBJECT -> {
         Map<String, Object> map = new LinkedHashMap<>();
-        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
           String name = parser.currentName();
           parser.nextToken();
           map.put(name, value(parser, depth + 1));
@@ -59,7 +58,7 @@ public final class JsonTree {
       case START_ARRAY -> array(parser, depth);
       case VALUE_NUMBER_INT -> parser.getLongValue();
       case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
-      case VALUE_STRING -> parser.getText();
+      case VALUE_STRING -> parser.getString();
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
       default -> JsonToken.VALUE_NULL;
@@ -67,7 +66,7 @@ public final class JsonTree {
   }
 
   /** An array as a list; a long one of whole numbers only as an int[], which is much smaller. */
-  private static Object array(JsonParser parser, int depth) throws IOException {
+  private static Object array(JsonParser parser, int depth) {
     int[] numbers = new int[16];
     int count = 0;
     while (parser.nextToken() == JsonToken.VALUE_NUMBER_INT) {

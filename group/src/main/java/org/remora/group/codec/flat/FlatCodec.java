@@ -1,10 +1,5 @@
 package org.remora.group.codec.flat;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
-import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
@@ -17,6 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.ClassIntrospector;
+import tools.jackson.databind.util.ClassUtil;
 
 /**
  * Codes a string, a byte array, an integer or a boolean, or a record of those. It reads only the
@@ -68,8 +69,11 @@ public final class FlatCodec {
     List<RecordComponent> components = List.of(raw.getRecordComponents());
     List<String> names = components.stream().map(RecordComponent::getName).toList();
     List<Part> parts = new ArrayList<>();
+    ClassIntrospector classes = mapper.serializationConfig().classIntrospectorInstance();
     for (BeanPropertyDefinition property :
-        mapper.getSerializationConfig().introspect(type).findProperties()) {
+        classes
+            .introspectForSerialization(type, classes.introspectClassAnnotations(type))
+            .findProperties()) {
       int position = names.indexOf(property.getInternalName());
       AnnotatedMember accessor = property.getAccessor();
       Class<?> of = position < 0 ? Object.class : components.get(position).getType();

@@ -1,10 +1,5 @@
 package org.remora.admin.text;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -14,7 +9,19 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
 /** Writes JSON objects as text, one per line, and parses such text. */
 public final class JsonText {
@@ -26,6 +33,14 @@ public final class JsonText {
           .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
           .build();
 
+  private static final ObjectWriteContext PRETTY =
+      new ObjectWriteContext.Base() {
+        @Override
+        public PrettyPrinter getPrettyPrinter() {
+          return new DefaultPrettyPrinter();
+        }
+      };
+
   private JsonText() {}
 
   /** Writes the fields of an object. */
@@ -36,15 +51,12 @@ public final class JsonText {
 
   /** An object with these fields. */
   public static String object(Fields fields) {
-    return object(fields, false);
+    return object(fields, ObjectWriteContext.empty());
   }
 
-  private static String object(Fields fields, boolean isPretty) {
+  private static String object(Fields fields, ObjectWriteContext layout) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator object = JSON.createGenerator(text)) {
-      if (isPretty) {
-        object.useDefaultPrettyPrinter();
-      }
+    try (JsonGenerator object = JSON.createGenerator(layout, text)) {
       object.writeStartObject();
       fields.write(object);
       object.writeEndObject();
@@ -56,7 +68,7 @@ public final class JsonText {
 
   /** An object with these fields, each on a line of its own. */
   public static String pretty(Fields fields) {
-    return object(fields, true);
+    return object(fields, PRETTY);
   }
 
   /** An object with these fields, and the end of the line. */
@@ -73,31 +85,33 @@ public final class JsonText {
    *     number that does not fit a long
    */
   public static Map<String, Object> parse(String text) throws IOException {
-    return parse(JSON.createParser(text));
+    return parse(() -> JSON.createParser(ObjectReadContext.empty(), text));
   }
 
   /** As {@link #parse(String)}, for encoded text. */
   public static Map<String, Object> parse(byte[] text) throws IOException {
-    return parse(JSON.createParser(text));
+    return parse(() -> JSON.createParser(ObjectReadContext.empty(), text));
   }
 
-  private static Map<String, Object> parse(JsonParser json) throws IOException {
-    try (json) {
+  private static Map<String, Object> parse(Supplier<JsonParser> open) throws IOException {
+    try (JsonParser json = open.get()) {
       json.nextToken();
       return readFields(json);
+    } catch (JacksonException e) {
+      throw new IOException(e.getOriginalMessage(), e);
     }
   }
 
-  private static Map<String, Object> readFields(JsonParser json) throws IOException {
+  private static Map<String, Object> readFields(JsonParser json) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+    for (String name = json.nextName(); name != null; name = json.nextName()) {
       json.nextToken();
       fields.put(name, readValue(json));
     }
     return fields;
   }
 
-  private static List<Object> readElements(JsonParser json) throws IOException {
+  private static List<Object> readElements(JsonParser json) {
     List<Object> elements = new ArrayList<>();
     while (json.nextToken() != JsonToken.END_ARRAY) {
       elements.add(readValue(json));
@@ -105,11 +119,11 @@ public final class JsonText {
     return elements;
   }
 
-  private static @Nullable Object readValue(JsonParser json) throws IOException {
+  private static @Nullable Object readValue(JsonParser json) {
     return switch (json.currentToken()) {
       case START_OBJECT -> readFields(json);
       case START_ARRAY -> readElements(json);
-      case VALUE_STRING -> json.getText();
+      case VALUE_STRING -> json.getString();
       case VALUE_NUMBER_INT -> json.getLongValue();
       case VALUE_NUMBER_FLOAT -> json.getDoubleValue();
       case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
@@ -121,10 +135,9 @@ public final class JsonText {
    * Writes fields into an open object: texts, numbers, booleans, nulls, maps, records and
    * collections.
    */
-  public static void write(Map<?, ? extends @Nullable Object> fields, JsonGenerator json)
-      throws IOException {
+  public static void write(Map<?, ? extends @Nullable Object> fields, JsonGenerator json) {
     for (Map.Entry<?, ? extends @Nullable Object> field : fields.entrySet()) {
-      json.writeFieldName(String.valueOf(field.getKey()));
+      json.writeName(String.valueOf(field.getKey()));
       writeValue(field.getValue(), json);
     }
   }
@@ -133,9 +146,9 @@ public final class JsonText {
    * Writes a record's components into an open object, so their names and order are part of the
    * output. The record must be public, in a package that is exported to this module.
    */
-  public static void write(Record fields, JsonGenerator json) throws IOException {
+  public static void write(Record fields, JsonGenerator json) {
     for (RecordComponent component : fields.getClass().getRecordComponents()) {
-      json.writeFieldName(component.getName());
+      json.writeName(component.getName());
       try {
         writeValue(component.getAccessor().invoke(fields), json);
       } catch (ReflectiveOperationException e) {
@@ -144,7 +157,7 @@ public final class JsonText {
     }
   }
 
-  private static void writeValue(@Nullable Object value, JsonGenerator json) throws IOException {
+  private static void writeValue(@Nullable Object value, JsonGenerator json) {
     switch (value) {
       case Map<?, ?> fields -> {
         json.writeStartObject();
@@ -163,7 +176,15 @@ public final class JsonText {
         }
         json.writeEndArray();
       }
-      case null, default -> json.writeObject(value);
+      case null -> json.writeNull();
+      case String text -> json.writeString(text);
+      case Boolean flag -> json.writeBoolean(flag);
+      case AtomicBoolean flag -> json.writeBoolean(flag.get());
+      case byte[] bytes -> json.writeBinary(bytes);
+      case Double number -> json.writeNumber(number); // quoted unless it is finite
+      case Float number -> json.writeNumber(number);
+      case Number number -> json.writeNumber(number.toString());
+      default -> throw new IllegalStateException("cannot write " + value.getClass() + " as JSON");
     }
   }
 }

@@ -100,7 +100,6 @@ public final class Commands {
 
   record Leave(String name) implements Item {}
 
-  /** {@code members} are the log's replicas, as the sender knows them. */
   /** Only {@link EarlierEntries} list members. */
   record Introduce(List<Integer> members, Introduction introduction) implements Item {}
 

@@ -87,32 +87,32 @@ public record Operations(
     return answer(
         failed.isEmpty() ? 200 : 503,
         json -> {
-          json.writeStringField("status", failed.isEmpty() ? "OK" : "Service Unavailable");
-          json.writeStringField("time", Instant.now().toString());
+          json.writeStringProperty("status", failed.isEmpty() ? "OK" : "Service Unavailable");
+          json.writeStringProperty("time", Instant.now().toString());
           if (!failed.isEmpty()) {
-            json.writeArrayFieldStart("failed_checks");
+            json.writeArrayPropertyStart("failed_checks");
             for (Map.Entry<String, String> check : failed.entrySet()) {
               json.writeStartObject();
-              json.writeStringField("component", check.getKey());
-              json.writeStringField("reason", check.getValue());
+              json.writeStringProperty("component", check.getKey());
+              json.writeStringProperty("reason", check.getValue());
               json.writeEndObject();
             }
             json.writeEndArray();
           }
           if (!warnings.isEmpty()) {
-            json.writeFieldName("warnings");
+            json.writeName("warnings");
             json.writeArray(warnings.toArray(String[]::new), 0, warnings.size());
           }
         });
   }
 
   private static Response version() {
-    return answer(200, json -> json.writeStringField("Version", VERSION));
+    return answer(200, json -> json.writeStringProperty("Version", VERSION));
   }
 
   private static Response logSpec(Request request) {
     if (request.method().equals("GET")) {
-      return answer(200, json -> json.writeStringField("spec", LogSpec.get()));
+      return answer(200, json -> json.writeStringProperty("spec", LogSpec.get()));
     }
     LogSpec.set(field(request.body(), "spec"));
     return Response.json(204, "");

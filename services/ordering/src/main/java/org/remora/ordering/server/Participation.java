@@ -1,6 +1,5 @@
 package org.remora.ordering.server;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,6 +32,7 @@ import org.remora.ordering.ledger.Ledger;
 import org.remora.ordering.ledger.LedgerStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Fabric's channel participation API, which {@code osnadmin} uses.
@@ -131,12 +131,12 @@ public final class Participation {
     return Operations.answer(
         200,
         json -> {
-          json.writeNullField("systemChannel");
+          json.writeNullProperty("systemChannel");
           if (all.isEmpty()) {
-            json.writeNullField("channels"); // as Fabric's
+            json.writeNullProperty("channels"); // as Fabric's
             return;
           }
-          json.writeArrayFieldStart("channels");
+          json.writeArrayPropertyStart("channels");
           for (Channels.Summary each : all) {
             json.writeStartObject();
             name(json, each);
@@ -147,8 +147,8 @@ public final class Participation {
   }
 
   private static void name(JsonGenerator json, Channels.Summary channel) throws IOException {
-    json.writeStringField("name", channel.name());
-    json.writeStringField("url", BASE + "/" + channel.name());
+    json.writeStringProperty("name", channel.name());
+    json.writeStringProperty("url", BASE + "/" + channel.name());
   }
 
   private Response describe(int code, String name) {
@@ -164,11 +164,12 @@ public final class Participation {
         code,
         json -> {
           name(json, info);
-          json.writeStringField("consensusRelation", info.isConsenter() ? "consenter" : "follower");
-          json.writeStringField("status", info.status());
-          json.writeNumberField("height", info.height());
+          json.writeStringProperty(
+              "consensusRelation", info.isConsenter() ? "consenter" : "follower");
+          json.writeStringProperty("status", info.status());
+          json.writeNumberProperty("height", info.height());
           if (!info.cause().isEmpty()) {
-            json.writeStringField("cause", info.cause());
+            json.writeStringProperty("cause", info.cause());
           }
         });
   }
