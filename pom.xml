@@ -42,8 +42,8 @@
 
   <properties>
     <!-- The number of this release. The examples and the manual repeat it, and VersionTest compares them. -->
-    <remora.release>0.5.0</remora.release>
-    <!-- The version of the artifacts. -Drevision=0.1.0-SNAPSHOT builds them under that of releases 0.1 to 0.4. -->
+    <remora.release>0.6.0</remora.release>
+    <!-- The version of the artifacts. -->
     <revision>${remora.release}</revision>
 
     <maven.compiler.release>25</maven.compiler.release>
@@ -69,6 +69,8 @@
     <test.profile></test.profile>
     <test.tags></test.tags>
     <test.tags.excluded>integration,search,outside</test.tags.excluded>
+    <!-- Set by the profile "gate". -->
+    <test.tags.slow></test.tags.slow>
     <!-- Every random choice in a test follows from it. -->
     <remora.test.seed>1</remora.test.seed>
     <!-- The short form of the long tests. The profile "campaign" leaves the numbers to the tests. -->
@@ -779,13 +781,20 @@
       </build>
     </profile>
     <profile>
+      <!-- With the profile of a tier: without its @Slow tests, as in .ci/run. -->
+      <id>gate</id>
+      <properties>
+        <test.tags.slow>slow,</test.tags.slow>
+      </properties>
+    </profile>
+    <profile>
       <!-- Some of these tests wait for real time-outs, so run one module at a time: ./mvnw -q -T1 -Pintegration verify -->
       <id>integration</id>
       <properties>
         <test.profile>integration</test.profile>
         <test.forks>2</test.forks>
         <test.tags>integration</test.tags>
-        <test.tags.excluded>nightly</test.tags.excluded>
+        <test.tags.excluded>${test.tags.slow}nightly</test.tags.excluded>
         <test.timeout>10 m</test.timeout>
       </properties>
     </profile>
@@ -795,7 +804,7 @@
         <test.profile>search</test.profile>
         <test.forks>2</test.forks>
         <test.tags>search</test.tags>
-        <test.tags.excluded>nightly,exhaustive</test.tags.excluded>
+        <test.tags.excluded>${test.tags.slow}nightly,exhaustive</test.tags.excluded>
         <test.timeout>30 m</test.timeout>
         <test.jvm>-XX:+UseSerialGC</test.jvm>
       </properties>
@@ -807,7 +816,7 @@
         <test.profile>outside</test.profile>
         <test.forks>2</test.forks>
         <test.tags>outside</test.tags>
-        <test.tags.excluded>nightly,soft-roce</test.tags.excluded>
+        <test.tags.excluded>${test.tags.slow}nightly,soft-roce</test.tags.excluded>
         <test.timeout>30 m</test.timeout>
       </properties>
       <modules>

@@ -2,7 +2,7 @@
 # The parts of .ci/run and .ci/full. main.sh runs each in a process of its own, at the top of the repository, with its
 # folder in $out. Each of the two scripts sets these variables:
 #
-#   omitted           a file that lists tests to omit outside the default tier, or nothing
+#   gate              yes to omit the @Slow tests, or nothing
 #   search_jvm        the JVM options of the search tier, or nothing for those of pom.xml
 #   kazoo             pytest's expression for kazoo's tests
 #   channels          the arguments of tests/fabric/run
@@ -72,13 +72,13 @@ part_proofs() {
 }
 
 part_search() {
-  tests -Psearch verify ${omitted:+"-Dremora.omitted=$omitted"} ${search_jvm:+"-Dtest.jvm=$search_jvm"}
+  tests -Psearch verify ${gate:+-Pgate} ${omitted:+"-Dremora.omitted=$omitted"} ${search_jvm:+"-Dtest.jvm=$search_jvm"}
 }
 
 # One module after another: some of these tests have time limits.
 part_integration() {
   rm -rf apps/target/metrics
-  tests -T1 -Pintegration verify ${omitted:+"-Dremora.omitted=$omitted"}
+  tests -T1 -Pintegration verify ${gate:+-Pgate} ${omitted:+"-Dremora.omitted=$omitted"}
   # MonitoringTest leaves the page of each kind of member there, for promtool.
   if [ -d apps/target/metrics ]; then cp -r apps/target/metrics "$state"; fi
 }
@@ -112,7 +112,7 @@ part_promtool() {
 
 # ZooKeeper, Curator, Kafka, and readers of graphs.
 part_outside() {
-  tests -T1 -Poutside verify ${omitted:+"-Dremora.omitted=$omitted"}
+  tests -T1 -Poutside verify ${gate:+-Pgate} ${omitted:+"-Dremora.omitted=$omitted"}
 }
 
 part_kazoo() {
@@ -193,7 +193,7 @@ part_soft_roce() {
   local status=0
   rm -f tests/target/soft-roce/TEST-*.xml
   tests/soft-roce/run --short --timeout 3600 --java "-Dremora.campaign.rounds=$emulated_rounds" \
-    ${omitted:+--omit "$omitted"} || status=$?
+    ${gate:+--gate} ${omitted:+--omit "$omitted"} || status=$?
   add_up "$status" tests/target/soft-roce/TEST-*.xml
 }
 

@@ -148,19 +148,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- This and the next, to compile and run earlier releases. -->
-      <groupId>tools.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-cbor</artifactId>
-      <version>${jackson.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-codec-http</artifactId>
-      <version>${netty.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>software.amazon.cryptools</groupId>
       <artifactId>AmazonCorrettoCryptoProvider</artifactId>
       <classifier>linux-x86_64</classifier>

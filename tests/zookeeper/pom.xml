@@ -198,6 +198,26 @@
 
   <profiles>
     <profile>
+      <!-- These classes cannot be annotated as @Slow. -->
+      <id>gate</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>org/apache/zookeeper/ZooKeeperTest*</exclude>
+                <exclude>org/apache/zookeeper/test/AsyncOpsTest*</exclude>
+                <exclude>org/apache/zookeeper/test/EnforceQuotaTest*</exclude>
+                <exclude>org/apache/zookeeper/test/FourLetterWordsTest*</exclude>
+                <exclude>org/apache/zookeeper/test/PersistentRecursiveWatcherTest*</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- All published tests that can use another server: ./mvnw -Poutside,all-clients verify -->
       <id>all-clients</id>
       <dependencies>

@@ -1,4 +1,4 @@
 apiVersion: v2
 name: remora
 description: A Remora group on the crash log or the Byzantine log, with any service
-version: 0.5.0
+version: 0.6.0

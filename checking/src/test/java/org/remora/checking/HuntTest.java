@@ -14,11 +14,13 @@ import org.remora.sim.Fault;
 import org.remora.testing.Order;
 import org.remora.testing.Plan;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests how the plans of simulated runs are generated from seeds, parsed from replay lines, and
  * shrunk.
  */
+@Slow
 class HuntTest {
   private static final int SCHEDULES_MAX = 20_000;
 

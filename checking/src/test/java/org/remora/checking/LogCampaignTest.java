@@ -7,12 +7,14 @@ import org.remora.checking.plan.LogPlans.Kind;
 import org.remora.checking.program.LogEvents;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * The properties of the log with all their tries, and with {@code remora.campaign.schedules}
  * further plans.
  */
 @Search
+@Slow
 class LogCampaignTest extends LogProperties {
   private static final long SCHEDULES = Long.getLong("remora.campaign.schedules", 100_000);
 

@@ -17,7 +17,9 @@ import org.remora.testing.Plan;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
+@Slow
 class LogHuntTest {
   private static final LogHunt LOG = LogHunt.of();
 

@@ -14,6 +14,7 @@ import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Breaks safety rules of the log, one at a time. A random execution must then find a violation, and
@@ -49,6 +50,7 @@ class LogMutationTest {
     "FORGET_SESSIONS, 15",
     "CONFUSE_INCARNATIONS, 15",
   })
+  @Slow
   void isCaughtByTheSeedsOfCheck(LogMutation mutation, long oneIn) {
     LogHunt broken = LOG.breaking(mutation);
     long seeds = Seeds.enoughFor(oneIn);
@@ -75,6 +77,7 @@ class LogMutationTest {
     "FOUND_ALONE, LOST",
     "TRUST_OWN_SETTINGS, LISTED_APART",
   })
+  @Slow
   void isCaught(LogMutation mutation, Kind kind) {
     assertCaught(mutation, kind, SCHEDULES_MAX);
   }
@@ -90,6 +93,7 @@ class LogMutationTest {
   /** This rule is rarer. About one in so many plans of this kind finds it. */
   @ParameterizedTest
   @CsvSource("IGNORE_HIGHER_PROPOSAL, RIVALS, 6000")
+  @Slow
   void isCaughtRarely(LogMutation mutation, Kind kind, long oneIn) {
     assertCaught(mutation, kind, Seeds.enoughFor(oneIn));
   }
@@ -105,6 +109,7 @@ class LogMutationTest {
     "TRUST_ANY_CLAIM, 50",
     "FORGET_STRAGGLERS, 300",
   })
+  @Slow
   void isCaughtOftenEnough(LogMutation mutation, long oneIn) {
     isCaughtByTheSeedsOfCheck(mutation, oneIn);
 

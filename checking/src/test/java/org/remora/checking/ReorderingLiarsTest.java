@@ -14,9 +14,11 @@ import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Our algorithms against liars that all reorder. {@code -Dremora.runs} sets the number of runs. */
 @Search
+@Slow
 class ReorderingLiarsTest {
   private static final int RUNS = Integer.getInteger("remora.runs", 60);
 

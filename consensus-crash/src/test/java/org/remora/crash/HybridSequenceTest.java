@@ -26,12 +26,14 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** The sequence of decisions in the simulator. {@code VoteCellTest} has the rules of one memory. */
 class HybridSequenceTest {
   @Search
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 6})
+  @Slow
   void randomRunsAgreeAndGoOn(int size) {
     for (HybridRules rules : List.of(HybridRules.KEPT, new ShortTail())) {
       Trial trial = SequenceProgram.trial(rules, size);
@@ -92,6 +94,7 @@ class HybridSequenceTest {
   @Search
   @ParameterizedTest
   @MethodSource("mutations")
+  @Slow
   void aBrokenRuleIsFound(HybridRules broken) {
     Trial trial = SequenceProgram.trial(broken, 3).eventsMax(20_000);
     assertThat(LongStream.rangeClosed(1, 5_000).filter(seed -> isUnsafe(trial, seed)).findFirst())

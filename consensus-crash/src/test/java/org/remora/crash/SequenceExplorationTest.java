@@ -20,6 +20,7 @@ import org.remora.sim.explore.Property;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Small worlds of a {@link HybridSequence}, in which no timer expires.
@@ -29,6 +30,7 @@ import org.remora.tests.support.Search;
  * 6 nodes, with lost stores and crashed memories, and {@code LongServiceTest} has real processes.
  */
 @Search
+@Slow
 class SequenceExplorationTest {
   enum World {
     /**

@@ -24,6 +24,7 @@ import org.remora.sim.Latency;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Random runs of a {@link HybridSequence} that lose machines for good, and check delivery and
@@ -39,6 +40,7 @@ class SequenceLossTest {
 
   @Search
   @Test
+  @Slow
   void manyRuns() {
     check(Integer.getInteger("remora.runs", 100));
   }
@@ -55,6 +57,7 @@ class SequenceLossTest {
 
   @Search
   @Test
+  @Slow
   void aBrokenRuleLosesDecisions() {
     HybridRules trustsOne =
         new ShortTail() {

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** Agreed time, random numbers, ids and timers, on both logs. */
 @ParameterizedClass(name = "byzantine: {0}")
@@ -211,6 +212,7 @@ class ContextTest {
 
   @Search
   @Test
+  @Slow
   void theTicksOfAnIdleGroupCauseNoSnapshot() throws Exception {
     var ticking = ALARMS.withClockPeriod(Duration.ofSeconds(1));
     try (var group = Tills.seeded(TestGroup.of(3, ticking), byzantine).productionSizes().start()) {
@@ -236,6 +238,7 @@ class ContextTest {
 
   @Search
   @Test
+  @Slow
   void aMigrationSetsMoreTimersThanOneReportFires() throws Exception {
     try (var group = start(Service.of(Alarms::new, Rung.class))) {
       group.upgradeAll(

@@ -20,6 +20,7 @@ import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** The commands of liars, and the size of the state, at one state machine. */
 class DecisionTableTest {
@@ -134,6 +135,7 @@ class DecisionTableTest {
   @Integration
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Slow
   void forgottenDecisionsLeaveOnlyTheirCount(boolean byzantine) {
     machine = byzantine ? amongLiars(3) : SERVICE.machine();
     int empty = machine.snapshot().length();

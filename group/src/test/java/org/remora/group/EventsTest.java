@@ -24,6 +24,7 @@ import org.remora.group.Counter.Next;
 import org.remora.group.Counter.Say;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Events and subscriptions, under a seed. */
 class EventsTest {
@@ -97,6 +98,7 @@ class EventsTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Slow
   void writersWaitForASubscriberOnAThinLink(boolean byzantine) throws Exception {
     try (var group =
         Tills.seeded(TestGroup.of(3, BURSTS), byzantine)

@@ -20,9 +20,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** A backup that goes through the log in pieces, beside restarts and snapshots. */
 @Search
+@Slow
 class LargeRestoreTest {
   private static final Service<Blobs> BLOBS = Service.of(Blobs::new, Fill.class, Digest.class);
 

@@ -28,9 +28,11 @@ import org.remora.memory.Value;
 import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Both logs with a state machine that pauses for each capture and restore, in simulated time. */
 @OneThread
+@Slow
 class PausesTest {
   private TestGroup<Member> group;
   private Supplier<Duration> length = () -> Duration.ZERO;

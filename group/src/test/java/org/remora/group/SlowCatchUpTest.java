@@ -24,11 +24,13 @@ import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * The crash log on thin links, and with slow state machines, at the sizes and timeouts of users.
  */
 @OneThread
+@Slow
 class SlowCatchUpTest {
   private final List<Bulk> machines = new ArrayList<>();
   private TestGroup<Member> group;

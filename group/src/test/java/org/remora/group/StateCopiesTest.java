@@ -18,11 +18,13 @@ import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Counts how often a large typed state is written. A {@link TestGroup} would load it in one piece.
  */
 @OneThread
+@Slow
 class StateCopiesTest {
   /** The last 4 MiB for a temporary file may never leave the heap, so the state is larger. */
   private static final int PAGES = 800;

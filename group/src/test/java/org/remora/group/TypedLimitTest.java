@@ -20,6 +20,7 @@ import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** The limits of a typed service: on its state, and on the results that the crash log keeps. */
 class TypedLimitTest {
@@ -115,6 +116,7 @@ class TypedLimitTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Slow
   void overwritingNeverFillsTheState(boolean byzantine) throws Exception {
     try (var group = start(SHELF, byzantine)) {
       for (int i = 0; i < 500; i++) {
@@ -148,6 +150,7 @@ class TypedLimitTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Slow
   void aLaterProgramCanAllowACommandWhileTheStateIsFull(boolean byzantine) throws Exception {
     Service<Shelf> mended = SHELF.allowWhenFull(Remove.class);
     try (var group = start(SHELF, byzantine)) {
@@ -187,6 +190,7 @@ class TypedLimitTest {
   /** Each client leaves a result that it never confirms. The store's snapshot has what is kept. */
   @Search
   @Test
+  @Slow
   void theResultsOfClosedClientsAreBounded() throws Exception {
     long budget = Math.max(8 << 20, Runtime.getRuntime().maxMemory() / 16);
     try (var group =

@@ -16,10 +16,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.log.LogStatus;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** The agreed time after outages and after the clocks have jumped, on both logs. */
 @ParameterizedClass(name = "byzantine: {0}")
 @ValueSource(booleans = {false, true})
+@Slow
 class WrongClocksTest {
   static final Service<Lease> LEASE = Service.of(Lease::new, Take.class, End.class, IsHeld.class);
 

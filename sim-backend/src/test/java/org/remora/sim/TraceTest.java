@@ -27,6 +27,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.w3c.dom.Document;
 
 class TraceTest {
@@ -254,6 +255,7 @@ class TraceTest {
 
   @Search
   @Property(tries = 200)
+  @Slow
   void anyTextMakesAWellFormedDiagram(@ForAll String text) throws Exception {
     List<TraceEvent> events =
         List.of(

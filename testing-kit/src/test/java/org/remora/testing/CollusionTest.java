@@ -25,6 +25,7 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Tests the splits of plans, the colluding liars, and the counts of a passing test. */
 class CollusionTest {
@@ -108,6 +109,7 @@ class CollusionTest {
 
   @Search
   @Test
+  @Slow
   void aSearchRepeatsKeepsTheBoundsAndRunsEverySeed() {
     List<Plan> plans = searched(WORLDS);
 

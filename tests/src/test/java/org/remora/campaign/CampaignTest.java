@@ -29,6 +29,7 @@ import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** The campaign as an application uses it. */
 class CampaignTest {
@@ -55,6 +56,7 @@ class CampaignTest {
 
   @Search
   @Test
+  @Slow
   void aCorrectServicePassesOnBothLogs() {
     Campaign<Jobs> jobs = Campaign.of(Jobs.SERVICE, Jobs::command).withInvariant(Jobs::addsUp);
     assertThat(jobs.run(Seeds.SEED, 2)).contains("Runs: 2;");
@@ -63,6 +65,7 @@ class CampaignTest {
 
   @Search
   @Test
+  @Slow
   void aFailureNamesTheCommandAndTheCallThatRepeatsIt() {
     Throwable found = catchThrowable(() -> TILL.run(Seeds.SEED, 50));
     assertThat(found).hasMessageContainingAll("the invariant is false", "Pay[amount=");
@@ -166,6 +169,7 @@ class CampaignTest {
 
   @Search
   @Test
+  @Slow
   void aCampaignOfNothingButRefusalsFails() {
     assertThatThrownBy(() -> Campaign.of(Counter.SERVICE, random -> new Counter.Refuse()).run(2, 1))
         .hasMessageContainingAll(

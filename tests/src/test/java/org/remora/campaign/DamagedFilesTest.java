@@ -20,6 +20,7 @@ import org.remora.campaign.internal.Damage;
 import org.remora.group.StoreReport;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Each file of a member with each damage, on both logs, at the worst time: {@link Losses#damage}.
@@ -86,6 +87,7 @@ final class DamagedFilesTest {
   @Search
   @ParameterizedTest
   @ValueSource(strings = {"replica.revoked", "replica/.machines"})
+  @Slow
   void aDamagedListIsRepairedOrItsMessageGivesTheRemedy(String file) throws Exception {
     Plan plan = Subjects.fixed(Seeds.SEED, Subjects.STORE, Layout.THREE, Feature.BRISK);
     CampaignRun run = new CampaignRun(plan, text -> text);
@@ -130,6 +132,7 @@ final class DamagedFilesTest {
     "true,KILL",
     "true,POWER_CUT"
   })
+  @Slow
   void noDamageToOneFileChangesTheHistory(boolean byzantine, Feature end) throws Exception {
     long seed = 1_000 * Seeds.SEED;
     for (int round = 0; round < Integer.getInteger("remora.test.runs", 1); round++, seed++) {

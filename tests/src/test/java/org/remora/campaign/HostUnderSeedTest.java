@@ -33,8 +33,10 @@ import org.remora.sim.cluster.SimMachine;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** The entrance of a program, with its admin port and its successors, in the simulator. */
+@Slow
 class HostUnderSeedTest {
   private static final Jobs.Submit JOB = new Jobs.Submit("job", Instant.EPOCH);
 

@@ -33,6 +33,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Machines are added, replaced and removed under load, and no other member restarts. */
 class MachinesTest extends FixedRun {
@@ -171,6 +172,7 @@ class MachinesTest extends FixedRun {
   @Search
   @ParameterizedTest
   @MethodSource("seeds")
+  @Slow
   void writesDoNotWaitForAMachineThatHasLeft(long seed) throws Exception {
     begin(seed, Layout.THREE);
     // Under load, its last report then arrives after the change.
@@ -188,6 +190,7 @@ class MachinesTest extends FixedRun {
 
   @Search
   @Test
+  @Slow
   void aNewAddressCostsOneEntry() throws Exception {
     begin(Seeds.SEED, Layout.THREE);
     Configuration before = machine(1).members;

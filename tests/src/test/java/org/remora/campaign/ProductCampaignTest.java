@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Random lives of whole groups. A failure is shrunk, and prints the line that repeats it. */
 class ProductCampaignTest {
@@ -104,6 +105,7 @@ class ProductCampaignTest {
   /** With this seed, the leader takes memory 2 over only after two entries of its term. */
   @Search
   @Test
+  @Slow
   void aFollowerWaitsForNoEntryThatItsMemoryHasSkipped() throws IOException {
     Plan plan =
         Subjects.fixed(
@@ -123,6 +125,7 @@ class ProductCampaignTest {
   @Search
   @ParameterizedTest
   @ValueSource(longs = {185_000_257, 188_000_011})
+  @Slow
   void theLastWritesOfAFaultDoNotCountAsIdle(long seed) throws IOException {
     assertThat(play(new CampaignRun(Subjects.plan(seed), file -> file))).isEmpty();
   }
@@ -130,6 +133,7 @@ class ProductCampaignTest {
   /** With this seed, 100 MiB pass while a replica's disk is full. */
   @Search
   @Test
+  @Slow
   void entriesThatWaitForAFullDiskDoNotFillTheHeap() throws IOException {
     Plan plan = Subjects.plan(190_003_749);
     assertThat(plan.has(Feature.FLOOD)).isTrue();
@@ -139,6 +143,7 @@ class ProductCampaignTest {
   /** With this seed, the three members switch before the fourth machine is admitted. */
   @Search
   @Test
+  @Slow
   void aMachineThatMissesTheSwitchWhileItIsAddedJoinsWithTheNewProgram() throws IOException {
     Plan plan = Subjects.plan(270_105_114_304_000_941L).only(List.of("BRISK", "2", "5"));
     CampaignRun run = new CampaignRun(plan, file -> file);
@@ -165,6 +170,7 @@ class ProductCampaignTest {
   @ParameterizedTest
   @EnumSource(names = {"BYZANTINE_FOUR", "BYZANTINE_SEVEN"})
   @Timeout(value = 1, unit = TimeUnit.HOURS)
+  @Slow
   void liarsThatAdaptForThousandsOfTimeoutsSlowNoClient(Layout layout) throws IOException {
     Plan plan = Subjects.fixed(Seeds.SEED, Subjects.LEDGER, layout, Feature.CLIENTS);
     CampaignRun run = new CampaignRun(plan, file -> file);
@@ -181,6 +187,7 @@ class ProductCampaignTest {
   @Search
   @ParameterizedTest
   @CsvSource({"BYZANTINE_FOUR, 2", "BYZANTINE_FOUR, 5", "BYZANTINE_SEVEN, 6", "BYZANTINE_SEVEN, 7"})
+  @Slow
   void liarsThatKeepOneDelayAreReplaced(Layout layout, long seed) throws IOException {
     Plan plan =
         Subjects.fixed(
@@ -193,6 +200,7 @@ class ProductCampaignTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Slow
   void disksThatIgnoreForcedWritesAreFound(boolean byzantine) throws IOException {
     assertFound(
         plan ->
@@ -215,6 +223,7 @@ class ProductCampaignTest {
   /** Without this test, the runs could pass because the stores never lag behind a ring. */
   @Search
   @Test
+  @Slow
   void entriesThatOnlyTheLeaderKeepsAreFound() throws IOException {
     assertFound(
         plan ->
@@ -232,6 +241,7 @@ class ProductCampaignTest {
   /** Without this test, the runs could pass because the estimate of a heap misses the ring. */
   @Search
   @Test
+  @Slow
   void aRingThatIgnoresTheHeapIsFound() throws IOException {
     List<Plan.Step> flood = List.of(new Plan.Step(Feature.FLOOD, Seeds.SEED));
     CampaignRun run =

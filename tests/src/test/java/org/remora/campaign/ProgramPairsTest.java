@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Each change of a program by itself, in each way that it can be declared. */
 class ProgramPairsTest {
@@ -32,6 +33,7 @@ class ProgramPairsTest {
   @Search
   @ParameterizedTest
   @EnumSource
+  @Slow
   void anUpgradeWorksOrIsRefusedBeforeItDoesHarm(ProgramChange change) throws IOException {
     List<ProgramPair> pairs = new ArrayList<>();
     for (boolean hasVersion : List.of(true, false)) {

@@ -26,6 +26,7 @@ import org.remora.store.StoreCommand;
 import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Three new learners of four Byzantine machines, in the simulator. */
 @OneThread
@@ -86,6 +87,7 @@ class SlowLearnersTest {
   @Search
   @ParameterizedTest(name = "latency {0} ms, pauses of {1} ms, also at the replicas: {2}")
   @CsvSource({"500, 0, false", "1500, 0, false", "1, 1500, false", "1, 700, true"})
+  @Slow
   void theyOpenOnASlowMachine(int latency, int pause, boolean everywhere) {
     assertThat(run.play(() -> open(latency, pause, everywhere))).isEmpty();
   }

@@ -33,6 +33,7 @@ import org.remora.memory.release.Release;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /**
  * Uses the archive that the build of {@code apps} has made, as a new user does: outside the
@@ -89,6 +90,7 @@ class ArchiveTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "--tls", "--byzantine"})
+  @Slow
   void aStoreHasItsDataAgainAfterKill9(String option) throws Exception {
     Process up = initAndPut(option);
     assertRefused(run("remora up 'my group'"), "another 'remora up' runs the group in my group");
@@ -123,6 +125,7 @@ class ArchiveTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"store --tls", "coordination"})
+  @Slow
   void podsStartBeforeTheNamesOfTheOthersResolve(String service) throws Exception {
     output(
         "remora init group --data ../volume --hosts remora-0.test,remora-1.test,remora-2.test"
@@ -234,6 +237,7 @@ class ArchiveTest {
   }
 
   @Test
+  @Slow
   void theClassDataArchiveIsUsedOnlyWhileItFits() throws Exception {
     // A copy of its own, because this test damages the files.
     Path plain = Files.createDirectory(work.resolve("plain"));

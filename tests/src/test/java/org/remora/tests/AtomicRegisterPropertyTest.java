@@ -31,6 +31,7 @@ import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * The replicated register is atomic (linearizable) under random schedules, while a minority of the
@@ -79,6 +80,7 @@ final class AtomicRegisterPropertyTest {
   /** The same, for long: 100,000 schedules. */
   @Test
   @Search
+  @Slow
   void historiesAreAtomicForLong() {
     Trials.of(Seeds.SEED, Long.getLong("remora.campaign.schedules", 100_000)).check(TRIAL);
   }

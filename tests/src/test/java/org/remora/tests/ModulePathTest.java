@@ -14,9 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** The copies of Jackson and Netty in our jars can read only what our descriptors require. */
 @Integration
+@Slow
 class ModulePathTest {
   private static final String NEEDED =
       ".*/(remora-(admin|group|migrate|memory-model|consensus-crash|socket-backend)|jackson-core"

@@ -38,6 +38,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -147,6 +148,7 @@ class AttackTest {
   }
 
   @Test
+  @Slow
   void whoSaysNothingIsDroppedInTime() throws Exception {
     try (RawPeer peer = RawPeer.connect(scene.at(), VICTIM, 1)) {
       peer.awaitDropped();
@@ -329,6 +331,7 @@ class AttackTest {
 
   /** Requests without end, whose answers nobody takes. */
   @Test
+  @Slow
   void aFloodOfRequestsIsBorne() throws Exception {
     try (RawPeer liar = scene.member(LIAR)) {
       int told = scene.host().toldTo(LIAR);
@@ -415,6 +418,7 @@ class AttackTest {
 
   /** A member that takes no messages does not keep the others from new regions. */
   @Test
+  @Slow
   void whoTakesNoMessagesIsNotWaitedFor() throws Exception {
     try (RawPeer victim = scene.member(VICTIM);
         RawPeer liar = scene.member(LIAR)) {
@@ -436,6 +440,7 @@ class AttackTest {
   /** What is no message ends the connection that it came over, and nothing else. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
+  @Slow
   void malformedMessagesEndTheirConnectionAlone(long seed) throws Exception {
     Random random = new Random(seed);
     List<byte[]> messages = new ArrayList<>();

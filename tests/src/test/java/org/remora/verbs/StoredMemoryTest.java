@@ -40,6 +40,7 @@ import org.remora.memory.files.JournalNote;
 import org.remora.socket.Durability;
 import org.remora.tests.RunningTestMachine;
 import org.remora.tests.support.Await;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Pair;
 import org.remora.verbs.access.Stamps;
@@ -51,6 +52,7 @@ import org.remora.verbs.channel.PeerAuthentication;
  * 3 is a {@link RawPeer}.
  */
 @SoftRoce
+@Slow
 public class StoredMemoryTest {
   private static final Region OPEN =
       Region.of(1, "open", 600, 4_096, Permission.open(3), LegalChange.NEVER);

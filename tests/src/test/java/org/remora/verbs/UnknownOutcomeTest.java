@@ -22,6 +22,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 
@@ -83,6 +84,7 @@ class UnknownOutcomeTest {
   }
 
   @Test
+  @Slow
   void soAreAReadAndACompareAndSwap() throws Exception {
     assertThat(swap(0, 5)).isEqualTo(Outcome.ACK);
     host.breakWayOf(1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.bounds.DefiniteCheck;
 import org.remora.topology.bounds.GrowthCheck;
 import org.remora.topology.bounds.Laplacian;
@@ -14,6 +15,7 @@ import org.remora.topology.core.SeedStream;
 /** No certificate may ever exceed the exact tolerance, and no witness fall below it. */
 @Search
 @Nightly
+@Slow
 class CertificateCampaignTest {
 
   @Test

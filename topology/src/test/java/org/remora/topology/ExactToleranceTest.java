@@ -8,12 +8,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.build.PolarityGraph;
 import org.remora.topology.build.SmallGraphs;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
 import org.remora.topology.search.AdversarySearch;
 
+@Slow
 class ExactToleranceTest {
 
   @Search

@@ -13,8 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.core.EdgeList;
 
+@Slow
 class GraphFilesTest {
   @TempDir private Path folder;
 

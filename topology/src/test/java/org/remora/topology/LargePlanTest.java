@@ -7,10 +7,12 @@ import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.bounds.SeedCertificate;
 
 /** Tests plans so large that the planner may skip the bounds on eigenvalues. */
 @Search
+@Slow
 class LargePlanTest {
   private static final Effort QUICK = Effort.standard().attack(1_000);
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 import org.remora.topology.bounds.SeedCertificate;
 import org.remora.topology.bounds.SpectrumBounds;
 import org.remora.topology.build.PolarityGraph;
@@ -27,6 +28,7 @@ import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
 
 /** The claims about lost machines, against trying every loss and every crash. */
+@Slow
 class LossReportTest {
   private static final Effort QUICK = Effort.standard().attack(1_000);
 

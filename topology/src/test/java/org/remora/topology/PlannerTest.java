@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.bounds.SeedCertificate;
 import org.remora.topology.build.Layers;
 import org.remora.topology.build.SmallGraphs;
@@ -21,6 +22,7 @@ import org.remora.topology.core.SeedStream;
 import org.remora.topology.search.AdversarySearch;
 import org.remora.topology.search.SplitSearch;
 
+@Slow
 class PlannerTest {
 
   private static PlanRequest request(int n, int d, long seed) {

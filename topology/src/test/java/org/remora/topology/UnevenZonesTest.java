@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.core.SeedStream;
 
 /** Degree that the other zones cannot take is used inside a zone. */
@@ -42,6 +43,7 @@ class UnevenZonesTest {
   @Search
   @ParameterizedTest
   @CsvSource({"18, 2, 4", "36, 3, 4", "290, 10, 8"})
+  @Slow
   void oneLargeZoneCostsNoCrash(int large, int small, int degree) {
     Plan plan = plan(degree, large, small);
     int without = Planner.plan(request(large + small, degree)).tolerance().certified();
@@ -67,6 +69,7 @@ class UnevenZonesTest {
   @Search
   @ParameterizedTest
   @CsvSource({"18, 2, 4", "290, 10, 8", "170, 130, 8"})
+  @Slow
   void theLargeZoneGrowsAndShrinks(int large, int small, int degree) {
     Plan before = plan(degree, large, small);
     List<String> added = List.of("x", "y");
@@ -80,6 +83,7 @@ class UnevenZonesTest {
 
   @Search
   @Test
+  @Slow
   void anyZonesUseTheirDegreeAndClaimOnlyWhatHolds() {
     SeedStream chance = Graphs.chance(57);
     for (int i = 0; i < 25; i++) {

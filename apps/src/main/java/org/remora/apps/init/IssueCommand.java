@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "It needs the authority's key, or without TLS the group's key. The members accept the"
-          + " credential at once, if they run release 0.5 or later.",
+          + " credential at once.",
       "Exit code: 0 if the files were written, 2 for bad usage or bad input.",
       "",
       "Examples:",

@@ -16,8 +16,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.apps.Ran;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** {@code remora agree} in the simulator. */
+@Slow
 class AgreeTest {
   private static final String PMP = "agree --algorithm protected-memory-paxos ";
   private static final String README = PMP + "--processes 2 --memories 3 --propose red,blue ";

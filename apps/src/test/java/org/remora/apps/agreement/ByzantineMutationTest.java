@@ -7,6 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Without any one of these rules of Byzantine agreement, {@code remora check} finds a violation.
@@ -14,6 +15,7 @@ import org.remora.tests.support.Seeds;
  * the lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6].
  */
 @Search
+@Slow
 class ByzantineMutationTest {
   /**
    * About one in so many seeds fails with these options of {@code remora check --algorithm}. The

@@ -24,11 +24,13 @@ import org.remora.checking.Evidence;
 import org.remora.checking.Hunt;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * {@code remora campaign} resumes where it stopped, and the violations that it finds can be
  * replayed.
  */
+@Slow
 class CampaignTest {
   private static final String TWO = "campaign --algorithm paxos --algorithm cheap-quorum ";
 

@@ -24,7 +24,9 @@ import org.remora.apps.common.ExitCode;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
+@Slow
 class CheckCommandTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -190,7 +192,7 @@ class CheckCommandTest {
     "log --crash-process 1@0, --crash-process needs --processes",
     "log --faulty-processes 1, --faulty-processes needs --processes",
     "log --processes 2 --crash-process 1@0 --crash-process 2@0, crashes every replica",
-    "log --replay p9, --replay: invalid field of the plan: p9",
+    "log --replay p9, unknown or repeated field of a plan: p9",
     "log --exhaustive --processes 3, log with --exhaustive needs --processes 2",
     "log --exhaustive --mutation adopt-first, --exhaustive supports only these values of"
         + " --mutation",
@@ -201,7 +203,7 @@ class CheckCommandTest {
     "paxos --depth 5, need --exhaustive",
     "disk-paxos --exhaustive --memories 0, needs at least one memory",
     "paxos --exhaustive --replay p9, cannot happen after",
-    "paxos --replay p9, --replay: invalid field of the plan: p9",
+    "paxos --replay p9, unknown or repeated field of a plan: p9",
     "paxos --exhaustive --seed 5, --seed cannot be combined with --exhaustive",
     "paxos --exhaustive --after p9, --after: \"p9\" cannot happen after",
     "paxos --after p1, need --exhaustive",

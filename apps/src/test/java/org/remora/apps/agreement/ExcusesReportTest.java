@@ -7,8 +7,10 @@ import java.io.StringWriter;
 import org.junit.jupiter.api.Test;
 import org.remora.apps.Main;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** The excused runs that {@code remora check} reports. {@code ExcusesTest} bounds their share. */
+@Slow
 class ExcusesReportTest {
   private static String check(String options) {
     StringWriter out = new StringWriter();

@@ -18,12 +18,14 @@ import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import tools.jackson.core.ObjectReadContext;
 
 /**
  * Tests that the fault tolerances in {@code remora table} match the runs that it lists as evidence,
  * and that those runs can be repeated.
  */
+@Slow
 class TableTest {
   /**
    * Few runs are enough: with more faults than its bound, every algorithm is stuck within the first

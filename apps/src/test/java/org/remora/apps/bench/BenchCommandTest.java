@@ -11,7 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.apps.Ran;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
+@Slow
 class BenchCommandTest {
   @TempDir private Path folder;
 

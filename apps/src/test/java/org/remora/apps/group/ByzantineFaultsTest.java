@@ -30,6 +30,7 @@ import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /**
  * Replicas of the Byzantine log are killed, paused and restarted under load, one lies, and a memory
@@ -38,6 +39,7 @@ import org.remora.tests.support.Processes;
  */
 @Integration
 @Nightly
+@Slow
 class ByzantineFaultsTest {
   private static final int KEYS = 3;
   private static final int PAUSE_SECONDS = 3;

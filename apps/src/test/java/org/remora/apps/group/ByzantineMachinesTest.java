@@ -32,10 +32,12 @@ import org.remora.log.LogStatus;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** A user's own service on the Byzantine log grows and shrinks, by command and in a program. */
 @Integration
 @Timeout(300)
+@Slow
 class ByzantineMachinesTest {
   private static final Duration WAIT = Duration.ofSeconds(90);
   private static final Service<Sum> SUM = Service.of(Sum::new, Add.class);

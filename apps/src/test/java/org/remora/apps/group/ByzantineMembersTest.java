@@ -29,9 +29,11 @@ import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** Tests the changes of clients and replicas in a Byzantine store whose members are processes. */
 @Integration
+@Slow
 class ByzantineMembersTest {
   @TempDir private Path directory;
   private ByzantineStoreGroup group;

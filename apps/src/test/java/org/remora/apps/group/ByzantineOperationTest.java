@@ -35,6 +35,7 @@ import org.remora.memory.Value;
 import org.remora.store.KeyValueStore;
 import org.remora.store.byzantine.ByzantineStoreServer;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** The commands and settings for operators of a Byzantine store, whose members are in this JVM. */
 class ByzantineOperationTest {
@@ -125,6 +126,7 @@ class ByzantineOperationTest {
   @Integration
   @Test
   @Timeout(600)
+  @Slow
   void aBackupUnderLoadFillsANewGroupWhoseHealthFollowsItsMemories() throws Exception {
     init("old", "checkpoint-entries: 64");
     start();

@@ -24,9 +24,11 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.socket.TlsSecurity;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** The key-value store on the Byzantine log: three memories and three replicas, a JVM each. */
 @Integration
+@Slow
 class ByzantineStoreTest {
   @TempDir private Path directory;
   private ByzantineStoreGroup group;

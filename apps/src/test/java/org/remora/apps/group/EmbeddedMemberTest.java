@@ -61,10 +61,12 @@ import org.remora.subjects.DigestMachine;
 import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** Members that a program starts as README does, on a group from {@code init}, with an operator. */
 @Integration
 @Timeout(240)
+@Slow
 class EmbeddedMemberTest {
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final Service<Counter> COUNTER =

@@ -25,10 +25,12 @@ import org.remora.store.StoreClient;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** The manual's commands for machines, with real processes under load. */
 @Integration
 @Timeout(900)
+@Slow
 class MachineProcessesTest {
   private static final Duration WAIT = Duration.ofMinutes(2);
 

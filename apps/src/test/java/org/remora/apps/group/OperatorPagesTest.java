@@ -18,10 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** The commands of the operator's pages, against the programs of the tutorial. */
 @Integration
 @Timeout(900)
+@Slow
 class OperatorPagesTest {
   private static final Pattern PROGRAM =
       Pattern.compile("(?s)```java\n(import [^`]*?public class (Seats|Server|Desk) .*?)```");

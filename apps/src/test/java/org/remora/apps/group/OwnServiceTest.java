@@ -30,6 +30,7 @@ import org.remora.log.SignedRequests;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** A user's own service on the Byzantine log, administered with the command. */
 @Integration
@@ -107,6 +108,7 @@ class OwnServiceTest {
   }
 
   @Test
+  @Slow
   void replicasMemoriesAndALearnerFollowTheReplacementOfALiar() throws Exception {
     Group group = named();
     ServiceHost first = own(ServiceHost.start(group, 1, newest -> newest.startMemory(1)));

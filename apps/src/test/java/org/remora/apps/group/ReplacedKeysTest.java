@@ -47,11 +47,13 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.SocketGuest;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 import picocli.CommandLine;
 
 /** The keys and certificates of a replaced machine count no more. */
 @Integration
 @Timeout(240)
+@Slow
 class ReplacedKeysTest {
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final Service<OwnServiceTest.Sum> SUM =

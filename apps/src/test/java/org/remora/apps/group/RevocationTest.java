@@ -29,6 +29,7 @@ import org.remora.group.config.Revocations;
 import org.remora.log.LogStatus;
 import org.remora.socket.TlsSecurity;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** After each procedure against a stolen credential, that credential is refused. */
 @Integration
@@ -48,6 +49,7 @@ class RevocationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--members 3", "--tls", "--byzantine --members 4"})
+  @Slow
   void aReplicaThatWasDownLearnsOfItAndKeepsIt(String options) throws Exception {
     try (SecuredGroup group = new SecuredGroup(top, options, null)) {
       Path stolen = group.issue("shop", "--role writer");

@@ -33,6 +33,7 @@ import org.remora.group.client.Dispatcher;
 import org.remora.group.config.GroupFile;
 import org.remora.socket.ClientIdentity.Role;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** What each role of a client may do, with tokens and certificates, on both logs. */
 @Integration
@@ -166,6 +167,7 @@ class RolesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--members 3", "--tls", "--byzantine --members 4 --clients 2"})
+  @Slow
   void aPrefixConfinesAClientOfTheStore(String options) throws Exception {
     try (SecuredGroup group = new SecuredGroup(top, options, null)) {
       String number = options.contains("byzantine") ? " --client 2" : "";
@@ -236,6 +238,7 @@ class RolesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--members 3", "--tls", "--byzantine --members 4 --clients 2"})
+  @Slow
   void typedClientsHaveRolesToo(String options) throws Exception {
     int number = options.contains("byzantine") ? 2 : 0;
     try (SecuredGroup group = new SecuredGroup(top, options, starter -> starter.start(SUM))) {

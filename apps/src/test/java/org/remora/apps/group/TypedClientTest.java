@@ -41,6 +41,7 @@ import org.remora.socket.TlsSecurity;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /**
  * A typed client of groups that {@code remora init} wrote. It has only the files of a client.
@@ -48,6 +49,7 @@ import org.remora.tests.support.Processes;
  */
 @Integration
 @Timeout(600)
+@Slow
 class TypedClientTest {
   private static final Service<Counter> SERVICE =
       Service.of(Counter::new, Next.class).withEvents(Counted.class);

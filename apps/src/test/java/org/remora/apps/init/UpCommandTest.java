@@ -45,6 +45,7 @@ import org.remora.group.config.MachineListFiles;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** {@code remora up}, and what operators see of certificates. ArchiveTest has the first steps. */
 class UpCommandTest {
@@ -119,6 +120,7 @@ class UpCommandTest {
 
   @Integration
   @Test
+  @Slow
   void aByzantineCoordinationServiceHasALearnerThatMayAssertLogins() throws Exception {
     remora("init --service coordination --byzantine");
     InetSocketAddress at = LearnerFile.read(directory.resolve("group.yaml"), "app").clients();
@@ -137,6 +139,7 @@ class UpCommandTest {
 
   @Integration
   @Test
+  @Slow
   void aSuccessorCannotGiveALearnersRightsToAnotherKey() throws Exception {
     remora("init --service coordination --byzantine");
     start();
@@ -165,6 +168,7 @@ class UpCommandTest {
 
   @Integration
   @Test
+  @Slow
   void aByzantineStoreOutlivesKill9AndKeepsItsDataFromOtherSettings() throws Exception {
     remora("init --byzantine");
     start();
@@ -186,6 +190,7 @@ class UpCommandTest {
 
   @Integration
   @Test
+  @Slow
   void certificatesExpireAndAreRenewedWhileTheStoreRuns() throws Exception {
     remora("init --tls --members 1");
     start();

@@ -31,8 +31,10 @@ import org.remora.group.sparse.SparseNode;
 import org.remora.log.LogStatus.Health;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** {@code remora cluster} and the sequence of decisions, on five nodes in this JVM. */
+@Slow
 class ClusterCommandTest {
   @TempDir private Path folder;
   private Deployment files;

@@ -26,6 +26,7 @@ import org.remora.apps.Ran;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -120,6 +121,7 @@ class OrderingCommandTest {
 
   @Integration
   @Test
+  @Slow
   void aByzantineGroupHasItsChannelAgainAfterKill9() throws Exception {
     Map<?, ?> made = init(directory, "--byzantine");
     assertThat(start("up", directory.toString())).startsWith("ready: ").endsWith("demo.block");

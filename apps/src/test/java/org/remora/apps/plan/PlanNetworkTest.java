@@ -13,11 +13,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.apps.Ran;
 import org.remora.group.config.GroupFile;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * {@code remora plan --network} with files as networkx, cabling checkers and spreadsheets write
  * them.
  */
+@Slow
 class PlanNetworkTest {
   /** Drawn at random, once: the plans replay. */
   private static final String SEED = "5d0f2c51e7a84b3c9b1f6c0e8d2a7f43";

@@ -25,8 +25,10 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** A small map with planted bugs: each is found at once and named, and the correct map passes. */
+@Slow
 class MachineTrialTest {
   /** Each bug, with a pattern for the beginning of its report. */
   enum Bug {

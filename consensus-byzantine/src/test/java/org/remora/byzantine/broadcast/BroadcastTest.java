@@ -38,6 +38,7 @@ import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests the broadcast against a Byzantine sender. Correct processes must deliver the same messages
@@ -83,6 +84,7 @@ class BroadcastTest {
 
   @Search
   @Test
+  @Slow
   void nobodyIsPartedInManySchedules() {
     Trials trials =
         Trials.of(Seeds.SEED + SCHEDULES, Integer.getInteger("remora.campaign.schedules", 9_500));

@@ -10,6 +10,7 @@ import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Tests Hybster in random faulty runs. With a safety rule turned off, some run must fail. */
 class RandomRunsTest {
@@ -36,6 +37,7 @@ class RandomRunsTest {
 
   @Search
   @Test
+  @Slow
   void campaign() {
     run(Seeds.SEED, Integer.getInteger("remora.campaign.schedules", 10_000));
   }
@@ -57,6 +59,7 @@ class RandomRunsTest {
 
   @Search
   @Test
+  @Slow
   void toAcceptAViewChangeThatHidesBatchesIsFound() {
     isFound(
         new HybsterRules() {
@@ -69,6 +72,7 @@ class RandomRunsTest {
 
   @Search
   @Test
+  @Slow
   void toContinueALowerViewIsFound() {
     isFound(
         new HybsterRules() {

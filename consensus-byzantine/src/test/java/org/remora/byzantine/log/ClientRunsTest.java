@@ -23,6 +23,7 @@ import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests clients in random runs in which one replica lies or restarts. Every command must take
@@ -196,6 +197,7 @@ class ClientRunsTest {
 
   @Search
   @Test
+  @Slow
   void campaign() {
     run(Integer.getInteger("remora.campaign.schedules", 10_000));
   }
@@ -203,6 +205,7 @@ class ClientRunsTest {
   /** Here answers come within 1/64 of the timeout, so clients often ask the actives alone. */
   @Search
   @Test
+  @Slow
   void campaignOnFastLinks() {
     Trial trial = trial(ByzantineLogRules.KEPT);
     Worlds fast =
@@ -227,6 +230,7 @@ class ClientRunsTest {
 
   @Search
   @Test
+  @Slow
   void campaignOfSessions() {
     Trials.of(Seeds.SEED, Integer.getInteger("remora.campaign.schedules", 10_000))
         .check(sessions(ByzantineLogRules.KEPT));
@@ -241,6 +245,7 @@ class ClientRunsTest {
         "REPEAT_ENDED_COMMANDS",
         "FREE_REQUEST_NUMBERS"
       })
+  @Slow
   void aBrokenRuleOfSessionsIsFound(BrokenRule rule) {
     assertThat(sessions(rule.rules()).find(1, 50)).isPresent();
   }

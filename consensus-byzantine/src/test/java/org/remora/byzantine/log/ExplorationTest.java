@@ -12,6 +12,7 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores the log's own classes in the worlds of {@link ExploredLog}, with one memory, and of
@@ -35,6 +36,7 @@ class ExplorationTest {
 
   @Search
   @Test
+  @Slow
   void threeReplicasAgreeInEveryExecutionOf34Events() {
     Report report = world(3, ByzantineLogRules.KEPT).depthMax(34).run();
     assertThat(report.violation()).isEmpty();
@@ -50,6 +52,7 @@ class ExplorationTest {
     "WRITE_IN_ANY_EPOCH, 2",
     "WRITE_IN_ANY_EPOCH, 3"
   })
+  @Slow
   void aBrokenRuleIsFoundAndReplayed(BrokenRule rule, int replicas) {
     Counterexample found = world(replicas, rule.rules()).run().violation().orElseThrow();
     assertThat(found.property()).isEqualTo("agreement");
@@ -80,6 +83,7 @@ class ExplorationTest {
   @Search
   @ParameterizedTest
   @EnumSource(names = {"READ_AT_A_MINORITY", "FORGET_THE_TAIL", "WRITE_IN_ANY_EPOCH"})
+  @Slow
   void aBrokenRuleIsFoundBesideALyingMachine(BrokenRule rule) {
     assertForks(new ExploredLiar(4, 1, 0, rule.rules()));
   }

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests {@link Learners} in the random runs of the log, with all its liars, disks and faults. Liars
@@ -29,6 +30,7 @@ class LearnerRunsTest {
   @Search
   @ParameterizedTest(name = "{0} replicas")
   @CsvSource({"3, 5", "5, 25"})
+  @Slow
   void campaign(int replicas, int schedulesPerRun) {
     int schedules = Integer.getInteger("remora.campaign.schedules", 50_000);
     run(replicas, Integer.getInteger("remora.runs", Math.max(1, schedules / schedulesPerRun)));
@@ -46,6 +48,7 @@ class LearnerRunsTest {
         "TAKE_ANY_CHUNK",
         "BELIEVE_ONE_ANSWER"
       })
+  @Slow
   void aBrokenRuleIsFound(BrokenRule rule) {
     assertThat(new Executions(3, rule.rules()).withLearners().findsViolation(300, 12_000)).isTrue();
   }

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * The random runs of the Byzantine log, with memories that lie and never stop.
@@ -38,6 +39,7 @@ class LyingMachineRunsTest {
   @Search
   @ParameterizedTest(name = "{0} machines")
   @CsvSource({"5, 8", "6, 2", "8, 1"})
+  @Slow
   void aRemovedMachineIsNoFurtherLiar(int machines, int runs) {
     assertThat(
             executions(machines)
@@ -57,6 +59,7 @@ class LyingMachineRunsTest {
   @Search
   @ParameterizedTest(name = "{0} memories")
   @ValueSource(ints = {4, 5, 6})
+  @Slow
   void anyMemoryMayLieBesideAnyReplica(int memories) {
     assertThat(
             executions(3)
@@ -86,6 +89,7 @@ class LyingMachineRunsTest {
   @Search
   @ParameterizedTest(name = "{0} replicas")
   @CsvSource({"3, 40000", "4, 10000", "5, 9000", "7, 1000"})
+  @Slow
   void campaign(int replicas, int runs) {
     assumeTrue(System.getProperty("remora.campaign.replicas", "3,4,5,7").contains("" + replicas));
     int count =

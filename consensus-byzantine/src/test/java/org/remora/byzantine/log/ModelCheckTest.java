@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Each rule that the proof needs is one whose absence {@link ModelCheck} notices before a fork. */
 class ModelCheckTest {
@@ -37,6 +38,7 @@ class ModelCheckTest {
   @Search
   @ParameterizedTest
   @MethodSource("modelled")
+  @Slow
   void aBrokenRuleIsRejectedInARunWithoutAFork(BrokenRule rule) throws IOException {
     String rejected =
         new Executions(3, rule.rules()).rejectedStep(Seeds.enoughFor(30), 8_000).orElseThrow();

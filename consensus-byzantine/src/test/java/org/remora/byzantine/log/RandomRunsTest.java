@@ -14,6 +14,7 @@ import org.remora.testing.Trials;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests the Byzantine log in random faulty runs. With a safety rule turned off, some run must fail.
@@ -71,6 +72,7 @@ class RandomRunsTest {
   @Search
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 10000", "5, 3000", "7, 300"})
+  @Slow
   void campaign(int processes, int runs) {
     assumeTrue(System.getProperty("remora.campaign.replicas", "3,5,7").contains("" + processes));
     run(
@@ -81,6 +83,7 @@ class RandomRunsTest {
   /** Two liars let one epoch in ten begin, and each of five emptied memories needs two of those. */
   @Search
   @Test
+  @Slow
   void aRollingRestartEndsBesideTwoLiars() {
     Trial trial = ReplicasProgram.trial(5, ByzantineLogRules.KEPT, Executions.LIARS);
     String plan =
@@ -96,6 +99,7 @@ class RandomRunsTest {
   @Search
   @ParameterizedTest
   @CsvSource({"APPLY_FOR_STRANGERS, 150", "BELIEVE_ONE_ANSWER, 20"})
+  @Slow
   void aBrokenRuleOfClientsIsFound(BrokenRule rule, long oneIn) {
     Executions broken = new Executions(3, rule.rules());
     assertThat(broken.findsViolation(Seeds.enoughFor(oneIn), 3 * EVENTS_OF_MUTANT)).isTrue();
@@ -113,6 +117,7 @@ class RandomRunsTest {
     "APPLY_ALL_KEPT, 5",
     "SIGN_AGAIN, 10"
   })
+  @Slow
   void aBrokenRuleOfDisksIsFound(BrokenRule rule, long oneIn) {
     Executions broken = new Executions(3, rule.rules());
     assertThat(broken.failureWithDisks(Seeds.enoughFor(oneIn), 10 * EVENTS_OF_MUTANT)).isPresent();
@@ -228,6 +233,7 @@ class RandomRunsTest {
         "FEED_ANY_TICKET",
         "FEED_WITHOUT_LIMIT"
       })
+  @Slow
   void aBrokenRuleIsFound(BrokenRule rule) {
     Trial trial =
         ReplicasProgram.trial(3, rule.rules(), List.of(Liar.TWINS))

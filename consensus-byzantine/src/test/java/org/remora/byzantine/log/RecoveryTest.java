@@ -27,6 +27,7 @@ import org.remora.sim.SimWorld;
 import org.remora.sim.Traffic;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** How long faults stop the log, on the machines and with the f that {@code init} chooses. */
 class RecoveryTest {
@@ -225,6 +226,7 @@ class RecoveryTest {
   @Search
   @ParameterizedTest(name = "{0} replicas on {1} machines")
   @CsvSource({"7, 10, 20", "10, 10, 20", "9, 13, 10", "13, 13, 10"})
+  @Slow
   void soTheyDoInLargeGroups(int replicas, int machines, int runs) {
     liarsStopTheLogForTwoTimeoutsEach(replicas, machines, Integer.getInteger("remora.runs", runs));
   }

@@ -23,6 +23,7 @@ import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests that actives that do not lead cannot keep the log slow. The f liars delay their signatures,
@@ -108,6 +109,7 @@ class SlowActiveTest {
   @Search
   @ParameterizedTest(name = "{0} delays late at the leader, {1} at the third replica")
   @CsvSource({"0, 0", "0, 300", "155, 155", "580, 580", "300, 0"})
+  @Slow
   void theLogRegainsItsSpeed(int atLeader, int atThird) {
     assertThat(delays(3, ByzantineLogRules.KEPT, (from, to) -> to == 1 ? atLeader : atThird))
         .isLessThan(DELAYS_MAX);
@@ -161,6 +163,7 @@ class SlowActiveTest {
   @Search
   @ParameterizedTest(name = "{0} replicas")
   @CsvSource({"3, 6", "5, 1"})
+  @Slow
   void noChoiceOfDelaysKeepsItSlow(int replicas, int runs) {
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
       SplittableRandom random = new SplittableRandom(seed);

@@ -8,6 +8,7 @@ import org.remora.byzantine.log.SmallWorld.Result;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores the model in {@link SmallWorld}, with two epochs and one entry in each: every execution
@@ -65,6 +66,7 @@ class SmallWorldTest {
   @Search
   @ParameterizedTest(name = "{0}: {1} steps")
   @CsvSource({"READ_AT_A_MINORITY, 14", "READ_IN_ANY_EPOCH, 15", "COUNT_MARKS_WITH_ENTRIES, 18"})
+  @Slow
   void aBrokenRuleIsFoundWithThreeMemories(BrokenRule rule, int depth) {
     assertThat(explore(2, 3, depth, rule.rules()).violated()).isTrue();
   }
@@ -112,6 +114,7 @@ class SmallWorldTest {
   @Search
   @ParameterizedTest(name = "liar {0}, restart of {1}, {2} steps")
   @CsvSource({"1, 2, 13, 140000", "2, 0, 16, 110000"})
+  @Slow
   void shortExecutionsWithFourMemoriesAreSafe(
       int liar, int restarted, int depth, long statesAbove) {
     assertSafe(liar, 4, restarted, depth, statesAbove);

@@ -34,6 +34,7 @@ import org.remora.sim.SimWorld;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Tests that beside one liar the median command and read take at most four times their delays. */
 class StarvationTest {
@@ -206,6 +207,7 @@ class StarvationTest {
   @Search
   @ParameterizedTest(name = "{0}, replica {1}")
   @MethodSource("attacks")
+  @Slow
   void anAttackSucceedsOnlyWithABrokenRule(
       BrokenRule rule, int liar, String load, int rate, Lie lie) {
     assertThat(slowdown(ByzantineLogRules.KEPT, liar, load, rate, lie))
@@ -237,6 +239,7 @@ class StarvationTest {
     "read at replica 2, 1000000, 1",
     "read at replica 2, 0, 5"
   })
+  @Slow
   void allAttacksTogetherAreBounded(String call, long excess, double most) {
     assertThat(
             IntStream.of(4, 6, 7, 8, 12)

@@ -20,6 +20,7 @@ import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests random runs in which a log ends under load and a successor continues it. In each log one
@@ -154,12 +155,14 @@ class SuccessionRunsTest {
 
   @Search
   @Test
+  @Slow
   void campaign() {
     run(Integer.getInteger("remora.campaign.schedules", 5_000));
   }
 
   @Search
   @Test
+  @Slow
   void sessionsThatBeginAnewAreFound() {
     assertThat(trial(BrokenRule.FORGET_SESSIONS.rules()).find(1, 900)).isPresent();
   }

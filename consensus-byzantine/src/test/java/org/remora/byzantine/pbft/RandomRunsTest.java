@@ -9,6 +9,7 @@ import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests PBFT in random faulty runs. With a safety rule turned off, some run must fail. {@link
@@ -39,6 +40,7 @@ class RandomRunsTest {
 
   @Search
   @Test
+  @Slow
   void campaign() {
     run(Seeds.SEED, Integer.getInteger("remora.campaign.schedules", 10_000));
   }

@@ -32,6 +32,7 @@ import org.remora.sim.SimWorld;
 import org.remora.sim.Traffic;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Random runs with rival leaders take only steps of the proven model, unless a rule is broken. */
 class ModelCheckTest {
@@ -165,6 +166,7 @@ class ModelCheckTest {
   @Search
   @ParameterizedTest
   @MethodSource("modelled")
+  @Slow
   void aBrokenRuleIsRejectedBeforeAnyFork(LogMutation rule) throws IOException {
     String rejected =
         LongStream.rangeClosed(1, Seeds.enoughFor(100))

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.group.codec.Graphs.World;
 import org.remora.memory.Value;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** Seeded properties of the encoding of object graphs. */
 class GraphPropertiesTest {
@@ -95,6 +96,7 @@ class GraphPropertiesTest {
 
   @Search
   @Test
+  @Slow
   void aLongDoublyLinkedRingOfEqualObjectsIsRestored() {
     List<Vertex> ring = Stream.generate(Vertex::new).limit(2_000).toList();
     for (int i = 0; i < ring.size(); i++) {

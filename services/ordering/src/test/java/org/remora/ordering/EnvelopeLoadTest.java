@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.ordering.network.Enrollment;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** The load generator, and the options of the scripts {@code compare}. No speed is asserted. */
 @Integration
@@ -19,6 +20,7 @@ class EnvelopeLoadTest {
   @TempDir private Path directory;
 
   @Test
+  @Slow
   void aRunCountsOnlyIfAllEnvelopesAreOrdered() throws Exception {
     try (Orderers orderers = new Orderers(directory, 3, false).startAll(false)) {
       orderers.join("demo");

@@ -19,9 +19,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.network.Enrollment;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** A join never forks a channel that another group continues. */
 @Integration
+@Slow
 class ForkTest {
   @TempDir Path directory;
 

@@ -19,9 +19,11 @@ import org.remora.ordering.chain.Chains;
 import org.remora.ordering.chain.DetachedState;
 import org.remora.ordering.command.Ordering;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** A new Byzantine group continues the channels of one that has only its stores and blocks. */
 @Integration
+@Slow
 class LostMemoriesTest {
   @TempDir Path directory;
 

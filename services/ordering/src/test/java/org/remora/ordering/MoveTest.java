@@ -21,8 +21,10 @@ import org.remora.ordering.config.Blocks;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.network.Enrollment;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 @Integration
+@Slow
 class MoveTest {
   @TempDir Path directory;
 

@@ -42,10 +42,12 @@ import org.remora.ordering.network.Enrollment;
 import org.remora.ordering.network.Organization.Role;
 import org.remora.socket.TlsSecurity;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 import org.slf4j.LoggerFactory;
 
 /** The HTTP ports, and what an operator sees there when something goes wrong. */
 @Integration
+@Slow
 class OperatorTest {
   private static final String CHANNELS = "/participation/v1/channels";
   private static final ByteString END = ByteString.copyFromUtf8("\r\n--b--\r\n");

@@ -20,8 +20,10 @@ import org.remora.group.Group;
 import org.remora.ordering.config.BlockSignatures;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** Whole groups of orderers, over gRPC with TLS. */
+@Slow
 class OrdererTest {
   @TempDir private Path directory;
 

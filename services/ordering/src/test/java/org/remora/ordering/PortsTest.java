@@ -35,9 +35,11 @@ import org.remora.ordering.network.ChannelProfile;
 import org.remora.socket.tls.CredentialFiles;
 import org.remora.socket.tls.CredentialWatch;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** The kinds of key and the number of connections that the ports take. */
 @Integration
+@Slow
 class PortsTest {
   @TempDir Path directory;
 

@@ -24,9 +24,11 @@ import org.remora.ordering.network.Organization;
 import org.remora.ordering.network.Organization.Role;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** An orderer that cannot serve a channel refuses its transactions, and takes the repair. */
 @Integration
+@Slow
 class RepairTest {
   @TempDir Path directory;
 

@@ -24,6 +24,7 @@ import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.Replica;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /**
  * On the crash log, an orderer counts as a store only when it has the blocks that a snapshot has
@@ -31,6 +32,7 @@ import org.remora.tests.support.Integration;
  * a move of that machine, so only orderer 3 can send the blocks.
  */
 @Integration
+@Slow
 class SkippedBlocksTest {
   private static final int RING = 16;
 

@@ -17,9 +17,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Slow;
 
 /** Envelopes of many pieces on the real logs, until snapshots have replaced their entries. */
 @Integration
+@Slow
 class SnapshotTest {
   @TempDir private Path directory;
 

@@ -14,6 +14,7 @@ import org.remora.memory.Value;
 import org.remora.sim.explore.table.Budget;
 import org.remora.sim.explore.table.Fingerprints;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** An exploration stays within its memory limit, and its report is complete. */
 class BudgetTest {
@@ -106,6 +107,7 @@ class BudgetTest {
 
   @Search
   @Test
+  @Slow
   void aReportHasAllThatWasSeen() {
     Report report = explorer().statesMax(20_000).workers(1).run();
     assertThat(report.exhausted()).isFalse();

@@ -29,11 +29,13 @@ import org.remora.memory.Value;
 import org.remora.sim.explore.event.InFlight;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * For random small programs, the explorer finds exactly the decisions that a naive search finds.
  * That search tries every order of all events, without any reduction.
  */
+@Slow
 class ReductionTest {
   private static final int WORLDS = 40;
   private static final int MEMORIES = 2;

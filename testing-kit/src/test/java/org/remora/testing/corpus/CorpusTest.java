@@ -24,11 +24,13 @@ import org.remora.testing.Trials;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * The promises of docs/testing/passing.md: the kit finds every planted bug, and accuses no correct
  * twin.
  */
+@Slow
 class CorpusTest {
   private static final int STARTS = 20;
 

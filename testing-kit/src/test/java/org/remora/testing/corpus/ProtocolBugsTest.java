@@ -15,8 +15,10 @@ import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** The kit finds the bugs of whole protocols at the default budget, and accuses no twin. */
+@Slow
 class ProtocolBugsTest {
   /** The bugs that docs/testing/passing.md lists with fewer starting seeds. */
   private static final List<String> BEYOND_THE_BUDGET =

@@ -36,8 +36,10 @@ import org.remora.testing.corpus.TwoChainWire.Timeout;
 import org.remora.testing.corpus.TwoChainWire.Vote;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Each reported bug is real: a directed run breaks it, and its twin passes the same run. */
+@Slow
 class ReportedBugsTest {
   private static final String AGREEMENT = "agreement";
   private static final String TERMINATION = "termination";

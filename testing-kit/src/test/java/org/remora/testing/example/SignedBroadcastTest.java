@@ -25,8 +25,10 @@ import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** The worked example of docs/TESTING.md. */
+@Slow
 class SignedBroadcastTest {
   // TESTING: begin trial
   static final Trial TRIAL =

@@ -23,12 +23,14 @@ import org.remora.testing.Plan;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * The properties with all their tries, and for each algorithm with {@code
  * remora.campaign.schedules} further seeds, by default 100,000. A failure prints its plan.
  */
 @Search
+@Slow
 class AgreementCampaignTest extends AgreementProperties {
   private static final long SCHEDULES = Long.getLong("remora.campaign.schedules", 100_000);
 

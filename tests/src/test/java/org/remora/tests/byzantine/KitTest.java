@@ -13,6 +13,7 @@ import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Runs the Byzantine algorithms in the testing kit, with the kit's Byzantine behaviours and their
@@ -20,6 +21,7 @@ import org.remora.tests.support.Search;
  * ones, and shrinks them.
  */
 @Search
+@Slow
 class KitTest {
   private static final Requirement COMPOSITION =
       Requirement.holds(

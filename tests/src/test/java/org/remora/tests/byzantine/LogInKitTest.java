@@ -25,6 +25,7 @@ import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Runs an application of the Byzantine log in the testing kit, with the Byzantine behaviours of
@@ -102,6 +103,7 @@ class LogInKitTest {
 
   @Search
   @Test
+  @Slow
   void aBrokenRuleIsFound() {
     assertThat(
             trial(BrokenRule.FORGET_THE_TAIL)

@@ -36,12 +36,14 @@ import org.remora.socket.SocketProcess;
 import org.remora.tests.SocketTransport;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /**
  * Three replicas with real files and sockets, in a JVM whose heap is smaller than one state. They
  * make checkpoints, transfer a state, and all restart. Then one loses its disk.
  */
 @Integration
+@Slow
 class ReplicasWithFilesTest {
   private static final int HEAP_MIB = 48;
   private static final int PART_BYTES = 256 << 10;

@@ -28,12 +28,14 @@ import org.remora.testing.Plan;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 import org.remora.topology.CompactGraph;
 import org.remora.topology.LossReport;
 
 /**
  * Hybrid Ben-Or ends exactly when the planner says so, if machines are lost and processes crash.
  */
+@Slow
 class HybridBenOrLossesTest {
   private final SplittableRandom random = new SplittableRandom(Seeds.SEED);
 

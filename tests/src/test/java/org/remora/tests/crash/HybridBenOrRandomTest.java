@@ -14,12 +14,14 @@ import org.remora.crash.Mutation;
 import org.remora.testing.Plan;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Agreement, validity and termination of Hybrid Ben-Or over random schedules, graphs and crashes,
  * and mutations that break them.
  */
 @Search
+@Slow
 class HybridBenOrRandomTest {
   private static final int SCHEDULES = 8_000;
   private static final Hunt HUNT = Hunt.of(AgreeAlgorithm.Hybrid.NAME);

@@ -20,12 +20,14 @@ import org.remora.testing.Flights;
 import org.remora.testing.Plan;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Hybrid Ben-Or with thousands of processes over sparse graphs of degree 16, while nine out of ten
  * processes crash.
  */
 @Search
+@Slow
 class HybridBenOrScaleTest {
   private static final int DEGREE = 16;
 

@@ -21,6 +21,7 @@ import org.remora.crash.Mutation;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Without any one of the safety rules, random schedules find a disagreement. So the tests notice if
@@ -28,6 +29,7 @@ import org.remora.tests.support.Seeds;
  * disagreement about as often as its rate says ({@link Seeds#enoughFor}).
  */
 @Search
+@Slow
 class MutationTest {
   /** The rate for the rules of a new algorithm, until they are in {@link #ONE_IN}. */
   private static final int UNMEASURED = 6_000;

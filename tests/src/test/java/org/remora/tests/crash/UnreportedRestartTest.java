@@ -20,6 +20,7 @@ import org.remora.memory.RegionTable;
 import org.remora.sim.Fault;
 import org.remora.testing.Plan;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /** Runs random plans with restarts on a backend that does not report them, as between JVMs. */
 class UnreportedRestartTest {
@@ -75,6 +76,7 @@ class UnreportedRestartTest {
   @Search
   @ParameterizedTest
   @ValueSource(strings = {"paxos", "aligned-paxos", "hybrid-ben-or"})
+  @Slow
   void aProcessThatVotesAgainIsFound(String algorithm) {
     Hunt broken =
         new Hunt(

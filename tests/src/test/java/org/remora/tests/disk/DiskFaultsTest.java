@@ -9,6 +9,7 @@ import org.remora.socket.journal.UpkeepScenarios;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 import org.remora.verbs.HostJournalScenario;
 
 /**
@@ -116,6 +117,7 @@ final class DiskFaultsTest {
   @Search
   @ParameterizedTest
   @MethodSource("cases")
+  @Slow
   void promisesHold(Case each) {
     run(each, each.seeds);
   }

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Removes each forced write of the main code in turn: the disk ignores every force that has that
@@ -27,6 +28,7 @@ import org.remora.tests.support.Search;
  * snapshot through a mapping, which the simulated disk lacks.
  */
 @Search
+@Slow
 final class ForcedWritesTest {
   private static final int ROUNDS = 10;
   private static final Pattern FORCE =

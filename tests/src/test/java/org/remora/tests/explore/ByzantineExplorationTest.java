@@ -16,6 +16,7 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Exhaustive;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores the broadcast and Cheap Quorum against an adversary that may take any of its steps at
@@ -40,6 +41,7 @@ import org.remora.tests.support.Search;
  * leader has, it carries at least the leader's signature. Some executions must abort and some must
  * decide; with several correct processes, one must decide while another aborts.
  */
+@Slow
 class ByzantineExplorationTest {
   /**
    * Agreement and totality of the broadcast in 3x1, with a Byzantine sender. A brief look is a poll

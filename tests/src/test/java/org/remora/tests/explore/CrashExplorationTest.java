@@ -15,6 +15,7 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Exhaustive;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores the algorithms for crash faults with two proposers that both lead. Each exhausted world
@@ -60,6 +61,7 @@ class CrashExplorationTest {
     "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 0, 210000",
     "DISK_PAXOS, 2, 3, 1, 0, 1100000",
   })
+  @Slow
   void isSafeInEveryExecutionOfLargerWorlds(
       CrashAlgorithm algorithm,
       int processes,
@@ -88,6 +90,7 @@ class CrashExplorationTest {
     "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 1, 61000",
     "PAXOS, 3, 0, 1, 0, 240000",
   })
+  @Slow
   void isSafeWithCrashesAsEvents(
       CrashAlgorithm algorithm,
       int processes,
@@ -155,6 +158,7 @@ class CrashExplorationTest {
     "DISK_PAXOS, 2, 2, 30000",
     "PAXOS, 0, 1, 21000",
   })
+  @Slow
   void isSafeBesideAnEarlierRun(
       CrashAlgorithm algorithm, int memories, int replaced, long statesAbove) {
     Report report =

@@ -14,6 +14,7 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores Hybrid Ben-Or with the possible outcomes of its coins. Each exhausted world has a lower
@@ -22,6 +23,7 @@ import org.remora.tests.support.Search;
  * <p>The path {@code a-b} is the smallest world in which one process decides and the other must
  * continue with that value. The two share one memory of three, and receive different majorities.
  */
+@Slow
 class HybridExplorationTest {
   /** The graphs whose edges connect processes that share memory. */
   enum Graph {

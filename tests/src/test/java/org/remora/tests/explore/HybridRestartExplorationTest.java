@@ -20,12 +20,14 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Property;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores one round of Hybrid Ben-Or between two neighbours, while process 1 restarts. It proposes
  * a, and c after the restart; process 2 proposes b. No timer of the algorithm expires.
  */
 @Search
+@Slow
 class HybridRestartExplorationTest {
   private static final HybridInstance INSTANCE =
       HybridInstance.of(

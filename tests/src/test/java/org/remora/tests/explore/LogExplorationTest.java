@@ -17,6 +17,7 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Property;
 import org.remora.sim.explore.Report;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores the replicated log with two replicas that both lead. Each exhausted world has a lower
@@ -58,6 +59,7 @@ class LogExplorationTest {
     "1, 1, 1, 1, 1, false, 340000",
     "2, 1, 1, 0, 0, false, 560000",
   })
+  @Slow
   void isSafeInEveryExecutionOfLargerWorlds(
       int memories,
       int ring,
@@ -72,6 +74,7 @@ class LogExplorationTest {
   /** Safe in 2x1, ring 1, window 1, if process 2 follows at first and leads later. */
   @Search
   @Test
+  @Slow
   void isSafeWhenTheLeaderChanges() {
     exhausts(
         LogRivals.of(1, 1, 1, LogRivals.opens(1, 1))
@@ -85,6 +88,7 @@ class LogExplorationTest {
   @Search
   @ParameterizedTest(name = "ring {0}, window {1}, process {2} restarts")
   @CsvSource({"4, 2, 1, 7500", "4, 2, 2, 4700", "1, 1, 1, 12000", "1, 1, 2, 9500"})
+  @Slow
   void isSafeWithARestartAtAnyStep(int ring, int window, int restarting, long statesAbove) {
     exhausts(
         LogRivals.of(1, ring, window, LogRivals.opens(1, 1))
@@ -96,6 +100,7 @@ class LogExplorationTest {
   /** Safe in 2x1, ring 4, window 2, if the earlier run of process 1 goes on leading. */
   @Search
   @Test
+  @Slow
   void isSafeBesideAnEarlierRun() {
     exhausts(replaced(), 68_000);
   }
@@ -103,6 +108,7 @@ class LogExplorationTest {
   /** The same world without fencing: two sessions get the same number. */
   @Search
   @Test
+  @Slow
   void anEarlierRunThatIsNotFencedIsFound() {
     isFound(replaced().unfenced());
   }
@@ -120,6 +126,7 @@ class LogExplorationTest {
   @Search
   @ParameterizedTest(name = "process {0} restarts")
   @CsvSource({"1, 54000", "2, 43000"})
+  @Slow
   void aSessionFromBeforeARestartIsKnownAfterIt(int restarting, long statesAbove) {
     exhausts(
         LogRivals.of(1, 4, 2, LogRivals.opens(2 - restarting, restarting - 1))
@@ -147,6 +154,7 @@ class LogExplorationTest {
   /** Reads at a former leader are linearizable in 2x1, ring 4, window 2. */
   @Search
   @Test
+  @Slow
   void readsOfOneWhoLedAreLinearizable() {
     readsAreLinearizable(2, 1, 13_000);
   }
@@ -176,6 +184,7 @@ class LogExplorationTest {
   /** 2x1, from a prefix: the next term finds a command that was just acknowledged. */
   @Search
   @Test
+  @Slow
   void whatIsAppliedAgainIsFound() {
     isFound(
         LogRivals.of(1, 4, 2, LogRivals.appends(2, 0))
@@ -188,6 +197,7 @@ class LogExplorationTest {
   /** 2x1, from a prefix: process 1 overwrites what process 2 has not learned. */
   @Search
   @Test
+  @Slow
   void whatIsOverwrittenIsMissed() {
     isFound(
         LogRivals.of(1, 1, 1, LogRivals.opens(3, 1))
@@ -200,6 +210,7 @@ class LogExplorationTest {
   /** 2x2, from a prefix: the log has moved to memory 2, process 1 stays at 1. */
   @Search
   @Test
+  @Slow
   void whatIsLeftAtOldMembersIsMissed() {
     isFound(
         LogRivals.of(2, 4, 2, LogRivals.moves())
@@ -225,6 +236,7 @@ class LogExplorationTest {
     "IGNORE_HIGHER_PROPOSAL, false, 0, 1, p2 p2=m1:6 p2=m2:7 p2=m1:1 p1 p1=m2:6 p1=m3:6",
     "TRUST_ANY_CLAIM, true, 0, 1, p1 p1=m1:7 p1=m2:6 p1=m1:1 p2 p2=m2:7 p2=m3:6 p2=m2:1 p2=m3:1",
   })
+  @Slow
   void anEntryOfAMinorityIsTaken(
       LogMutation mutation, boolean messages, int expiries1, int expiries2, String beginning) {
     LogRivals log = LogRivals.of(3, 1, 1, LogRivals.opens(1, 1)).broken(mutation);
@@ -246,6 +258,7 @@ class LogExplorationTest {
     "STOP_AT_FIRST_HOLE, 2, p1 p1=m1:7 p1=m2:6 p1=m3:6 p1=m1:2 p1=m2:1 p1>m3.1 m3>p1 p2 p2=m2:7",
     "WIDE_WINDOW, 1, p1 p1=m1:7 p1=m2:6 p1=m3:6 p1=m1:1 p1=m2:1 p1>m3.1 m3>p1 p2 p2=m2:7",
   })
+  @Slow
   void whatLiesBehindAHoleIsMissed(LogMutation mutation, int window, String beginning) {
     isFound(
         LogRivals.of(3, 4, window, LogRivals.opens(2, 1))
@@ -269,6 +282,7 @@ class LogExplorationTest {
   @Search
   @ParameterizedTest
   @EnumSource(names = {"HIDE_GAPS", "STOP_IN_GAPS"})
+  @Slow
   void whatLiesBehindAGapIsMissed(LogMutation mutation) {
     // A gap that is hidden takes no write of the slot.
     String slot = mutation == LogMutation.HIDE_GAPS ? "" : SLOT;
@@ -282,6 +296,7 @@ class LogExplorationTest {
   /** Safe in 2x3, ring 2, window 1, from the prefix that leaves a gap. */
   @Search
   @Test
+  @Slow
   void whatLiesBehindAGapIsFound() {
     exhausts(afterGap(gap().explorer(SESSIONS), SLOT), 1_800);
   }

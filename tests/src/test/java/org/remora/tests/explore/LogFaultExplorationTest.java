@@ -13,6 +13,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.sim.explore.Explorer;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 
 /**
  * Explores the replicated log with two leaders and one more fault: a write outlives its term, a
@@ -41,6 +42,7 @@ class LogFaultExplorationTest {
   /** 2x1, ring 4, window 2: a write outlives its term. */
   @Search
   @Test
+  @Slow
   void whatAStragglerOverwritesIsMissed() {
     isFound(straggler(stragglers().broken(LogMutation.FORGET_STRAGGLERS)));
   }
@@ -48,6 +50,7 @@ class LogFaultExplorationTest {
   /** The same world is safe with the rule kept. */
   @Search
   @Test
+  @Slow
   void stragglersAreAwaited() {
     exhausts(straggler(stragglers()), 27_000);
   }
@@ -107,6 +110,7 @@ class LogFaultExplorationTest {
   /** 2x1, ring 1, window 1: process 2 misses entries, and gets a snapshot. */
   @Search
   @Test
+  @Slow
   void sessionsMissingInASnapshotAreMissed() {
     isFound(
         LogRivals.of(1, 1, 1, LogRivals.opens(3, 1))
@@ -174,6 +178,7 @@ class LogFaultExplorationTest {
   /** 2x3, ring 2, window 1: memory 1 restarts empty after a decision. */
   @Search
   @Test
+  @Slow
   void whatAMemoryHasLostIsMissed() {
     LogRivals log = losing(1L, 1L, 1L).broken(LogMutation.CONFUSE_INCARNATIONS);
     isFound(comesBack(log, DECIDED + "p2=m4:6"));
@@ -190,6 +195,7 @@ class LogFaultExplorationTest {
   /** 2x3, ring 2, window 1: memory 1 restarts empty before the first entry. */
   @Search
   @Test
+  @Slow
   void aLogThatBeginsWithAMajorityBeginsTwice() {
     isFound(comesBack(losing().broken(LogMutation.BEGIN_WITHOUT_ALL), EMPTY));
   }

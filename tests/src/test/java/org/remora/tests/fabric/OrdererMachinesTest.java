@@ -41,6 +41,7 @@ import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /**
  * The manual's changes of machines for the ordering service, under load. Each machine is a process
@@ -48,6 +49,7 @@ import org.remora.tests.support.Processes;
  */
 @Integration
 @Timeout(900)
+@Slow
 class OrdererMachinesTest {
   private static final String CHANNEL = "demo";
   private static final Pattern STEPS =

@@ -35,12 +35,14 @@ import org.remora.tests.faults.Crowd;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 import org.remora.tests.upgrade.GroupDirectory;
 
 /** Crowds of slow clients meet an orderer that has a heap of 128 MiB. */
 @Integration
 @EnabledOnOs(OS.LINUX)
 @Timeout(600)
+@Slow
 class SlowPeersTest {
   private static final int HOSTS = 40;
 

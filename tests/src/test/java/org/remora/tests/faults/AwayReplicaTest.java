@@ -24,8 +24,10 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.socket.LocalMachine;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** A replica stalls for millions of entries, and catches up while the log goes on. */
+@Slow
 class AwayReplicaTest {
   private static final long ENTRIES = Long.getLong("remora.campaign.entries", 10_000_000);
   private static final long SECONDS_MAX = 120;

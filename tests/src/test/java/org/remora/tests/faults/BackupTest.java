@@ -13,11 +13,13 @@ import org.remora.store.StoreClient;
 import org.remora.store.backup.StoreBackup;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /**
  * A backup is made while the store changes. Then everything else is lost, and a new group restores
  * the backup.
  */
+@Slow
 class BackupTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 16384\n";

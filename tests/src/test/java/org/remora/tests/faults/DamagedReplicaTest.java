@@ -15,9 +15,11 @@ import org.remora.memory.Value;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** The only replica of a group, as a real process, finds a flipped bit in its snapshot. */
 @Integration
+@Slow
 final class DamagedReplicaTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String LOG = "log:\n  heartbeat-micros: 50000\n  ring: 64\n  window: 16\n";

@@ -17,9 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** Tests with real processes that a replica's health is what its clients find. */
 @Integration
+@Slow
 final class HealthTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String LOG = "log:\n  heartbeat-micros: 50000\n  ring: 64\n  window: 16\n";

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Kills the leader repeatedly while clients change the store. No acknowledged change is lost, none
@@ -18,6 +19,7 @@ import org.remora.tests.support.Seeds;
  * number.
  */
 @Integration
+@Slow
 class KilledLeaderTest {
   private static final int KILLS = Integer.getInteger("remora.campaign.kills", 100);
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 16384\n";

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 import org.remora.tests.upgrade.GroupDirectory;
 
 /**
@@ -33,6 +34,7 @@ import org.remora.tests.upgrade.GroupDirectory;
  */
 @Integration
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Slow
 class LargeTypedStateTest {
   private static final int ACCOUNTS = Integer.getInteger("remora.test.accounts", 1_000_000);
   private static final int CHECKPOINT_ENTRIES = 1024;

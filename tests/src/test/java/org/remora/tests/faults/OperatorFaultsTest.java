@@ -20,12 +20,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /**
  * Tests incidents in the operation of a running group, such as replaced members, restarts, and full
  * or read-only disks. Each test uses the smallest group that shows the effect.
  */
 @Integration
+@Slow
 class OperatorFaultsTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 16384\n";

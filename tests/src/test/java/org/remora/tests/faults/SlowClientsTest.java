@@ -45,6 +45,7 @@ import org.remora.store.StoreSecurity;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 import org.remora.tests.upgrade.GroupDirectory;
 import org.remora.tests.upgrade.ZooClient;
 
@@ -53,6 +54,7 @@ import org.remora.tests.upgrade.ZooClient;
 @EnabledOnOs(OS.LINUX)
 @Timeout(600)
 @SuppressWarnings("try") // a crowd only has to be there
+@Slow
 class SlowClientsTest {
   private static final List<String> JVM =
       List.of("-Xmx128m", "-XX:NewRatio=3", "-XX:+ExitOnOutOfMemoryError");

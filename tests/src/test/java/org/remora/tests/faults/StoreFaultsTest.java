@@ -18,12 +18,14 @@ import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Faults of processes, networks and disks while clients use the store. No change is lost or applied
  * twice, no two replicas differ, and the group recovers by itself.
  */
 @Integration
+@Slow
 class StoreFaultsTest {
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 32768\n";
   private static final int CLIENTS = 4;

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /**
  * Four machines keep one history, and serve, while one has a twin or is put back to a copy.
@@ -37,6 +38,7 @@ class TwinMachinesTest {
     "ordering, 4, true",
     "ordering, 3, false"
   })
+  @Slow
   void everyServiceHasOneHistory(String service, int replicas, boolean atOnce) throws Exception {
     try (var group = new TwinMachines(directory, service, "--members=4 --replicas=" + replicas)) {
       List<List<String>> seen = group.split(atOnce, Duration.ofSeconds(2));
@@ -49,6 +51,7 @@ class TwinMachinesTest {
 
   /** Without this test, the others could pass because the copy never gets a chance. */
   @Test
+  @Slow
   void threeMachinesFork() throws Exception {
     try (var group = new TwinMachines(directory, "store", "--members=3")) {
       List<List<String>> seen = group.split(true, Duration.ofMinutes(2));

@@ -18,9 +18,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** Runs the programs of DECISIONS.md and ALGORITHMS.md as they are printed, in real processes. */
 @Integration
+@Slow
 class DecisionProgramsTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
 

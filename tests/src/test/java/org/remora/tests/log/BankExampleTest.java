@@ -34,9 +34,11 @@ import org.remora.apps.Main;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** The bank of {@code examples/bank}, as three processes with the defaults of {@code init}. */
 @Integration
+@Slow
 class BankExampleTest {
   private static final Path SOURCES = Path.of("../examples/bank/src/main/java/com/example/bank");
   private static final String CLASS_PATH = System.getProperty("java.class.path");

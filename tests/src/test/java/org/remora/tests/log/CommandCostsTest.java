@@ -31,6 +31,7 @@ import org.remora.group.Service;
 import org.remora.group.ServiceAccess;
 import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /**
  * Counts the costs of typed commands at three members with disks, in all their threads. The
@@ -41,6 +42,7 @@ import org.remora.tests.support.Integration;
 @Isolated
 @Timeout(300)
 @EnabledOnOs(OS.LINUX)
+@Slow
 class CommandCostsTest {
   private static final Service<State> SERVICE = Service.of(State::new, Put.class);
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -44,9 +44,11 @@ import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** The README's replicated map, as three processes that reach each other over sockets. */
 @Integration
+@Slow
 class ReplicatedMapTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
   private static final Path PROGRAM =

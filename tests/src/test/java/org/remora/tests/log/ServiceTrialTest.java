@@ -19,9 +19,11 @@ import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** A typed service in the simulator, correct and with the bugs that its encoding cannot prevent. */
 @Search
+@Slow
 class ServiceTrialTest {
   private static final Service<Jobs> JOBS = Service.of(Jobs::new, Submit.class, Waiting.class);
 

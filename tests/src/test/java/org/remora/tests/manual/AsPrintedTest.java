@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 import org.remora.tests.upgrade.Records;
 
 /**
@@ -130,6 +131,7 @@ class AsPrintedTest {
 
   @ParameterizedTest
   @MethodSource("tutorials")
+  @Slow
   void theTutorial(Path page) throws Exception {
     run(terminal(""), "ssh() { (cd '" + home + "'/\"$1\" && eval \"$2\"); }", 0);
     for (String machine : List.of("a", "b", "c")) {

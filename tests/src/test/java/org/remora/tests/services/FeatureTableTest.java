@@ -53,10 +53,12 @@ import org.remora.group.config.NoteSignatures;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** Runs each "yes" of the manual's table of features on both logs, in groups from {@code init}. */
 @Integration
 @Timeout(240)
+@Slow
 class FeatureTableTest {
   private static final Path PAGE =
       Path.of(System.getProperty("build.root"), "docs/log/features.md");

@@ -36,6 +36,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** Single decisions on hosts that have no room for their regions. */
 @Integration
@@ -124,6 +125,7 @@ final class RegionLimitTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PAXOS")
+  @Slow
   void theInstanceBeyondTheLimitFailsAtAllProcessesAndOthersGoOn(CrashAlgorithm algorithm)
       throws Exception {
     start(0, 0, 0);

@@ -24,6 +24,7 @@ import org.remora.group.sparse.SparseNode;
 import org.remora.memory.Value;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.Plan;
 
@@ -33,6 +34,7 @@ import org.remora.topology.Plan;
  */
 @Integration
 @Timeout(600)
+@Slow
 class HundredNodesTest {
   private static final int NODES = 100;
   private static final int DEGREE = 8;

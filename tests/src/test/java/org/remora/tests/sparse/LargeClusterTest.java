@@ -23,10 +23,12 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** Clusters of more than 1,000 nodes, and plans that exceed one message. */
 @Integration
 @Timeout(600)
+@Slow
 class LargeClusterTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

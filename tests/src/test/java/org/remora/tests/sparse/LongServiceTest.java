@@ -32,12 +32,14 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.tests.Jvm;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 import org.remora.topology.GraphFiles;
 import org.remora.topology.PlanJson;
 
 /** A sparse cluster stays in service. Each node is a process of {@code remora node}. */
 @Integration
 @Timeout(3_600)
+@Slow
 class LongServiceTest {
   private static final int DECISIONS = Integer.getInteger("remora.decisions", 5_000);
 

@@ -18,6 +18,7 @@ import org.remora.group.sparse.SparseNode;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /**
  * 200 nodes over sockets. Each side of the partition has its Unix-domain sockets in a folder of its
@@ -25,6 +26,7 @@ import org.remora.tests.support.Integration;
  */
 @Integration
 @Timeout(600)
+@Slow
 class PartitionedNodesTest {
   private static final int NODES = 200;
   private static final int MINORITY = 99;

@@ -34,6 +34,7 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /**
  * Starts of nodes without a directory. A socket that accepts no connection stands for an
@@ -41,6 +42,7 @@ import org.remora.tests.support.Ports;
  */
 @Integration
 @Timeout(120)
+@Slow
 class UnreachableWitnessesTest {
   @TempDir private Path folder;
   private final List<SparseNode> nodes = new CopyOnWriteArrayList<>();

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 class CitedTestsTest {
   private static final List<String> ALSO_REQUIRED = List.of("ExcusesTest");
 
-  private static final Path OMITTED = Path.of("../.ci/full-only");
   private static final String SOURCES = ".*/src/.*\\.java";
 
-  private static final Pattern LONG_FORM = Pattern.compile("@(?:Nightly|Exhaustive|Disabled)\\b");
+  private static final Pattern LONG_FORM =
+      Pattern.compile("@(?:Slow|Nightly|Exhaustive|Disabled)\\b");
 
   /** The annotations of a class, its name, and its superclass. */
   private static final Pattern CLASS =
@@ -39,31 +39,19 @@ class CitedTestsTest {
   void ciRunsEveryCitedTest() throws IOException {
     assertThat(Files.readString(Path.of("../.ci/run")))
         .containsPattern("(?m)^parts=\\(default .*search integration .*soft-roce");
-    List<String> omitted = Files.readAllLines(OMITTED);
     List<Path> sources = TestRulesTest.files(SOURCES);
     for (String name : Stream.concat(cited().stream(), ALSO_REQUIRED.stream()).toList()) {
-      Path file = source(sources, name);
-      String type = file.toString().replaceAll(".*/java/|\\.java$", "").replace('/', '.');
-      assertThat(omitted.contains(type)).withFailMessage(".ci/full-only lists %s", type).isFalse();
-      assertThat(shortTests(sources, file))
-          .as("the tests of %s that are neither @Nightly nor in .ci/full-only", name)
-          .anyMatch(method -> !omitted.contains(type + "#" + method));
+      assertThat(shortTests(sources, source(sources, name)))
+          .as("the tests of %s that are neither @Slow nor @Nightly", name)
+          .isNotEmpty();
     }
   }
 
-  /** A renamed test would return to {@code .ci/run} unnoticed, with all its minutes. */
   @Test
-  void everyOmittedTestExists() throws IOException {
-    List<Path> sources = TestRulesTest.files(SOURCES);
-    for (String line : Files.readAllLines(OMITTED)) {
-      if (line.startsWith("org.remora.")) {
-        String[] names = line.split("#", -1);
-        Path file = source(sources, names[0].replace('.', '/'));
-        if (names.length > 1) {
-          assertThat(shortTests(sources, file)).as(".ci/full-only: %s", line).contains(names[1]);
-        }
-      }
-    }
+  void ciRunsEveryTestOfStoredData() throws IOException {
+    assertThat(TestRulesTest.files(".*/src/test/java/org/remora/tests/upgrade/.*Test\\.java"))
+        .isNotEmpty()
+        .allSatisfy(file -> assertThat(file).content().doesNotContainPattern(LONG_FORM));
   }
 
   private static List<String> cited() throws IOException {
@@ -76,7 +64,7 @@ class CitedTestsTest {
     return cited;
   }
 
-  /** The test methods of a class and its superclasses that the short form of their tier has. */
+  /** The test methods of a class and its superclasses that {@code .ci/run} runs. */
   private static List<String> shortTests(List<Path> sources, Path file) throws IOException {
     String text = Files.readString(file);
     Matcher type = CLASS.matcher(text);

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Stops all members of a group over RDMA at once, under full load, on both logs. The card is a
@@ -37,6 +38,7 @@ class AllKilledTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Slow
   void aKillLosesNothing(boolean byzantine) throws Exception {
     kill(byzantine, 2);
   }

@@ -10,10 +10,12 @@ import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.tests.faults.ByzantineCampaign;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 
 /** The short form of the campaign, with memories behind an RDMA card. Each restart empties one. */
 @SoftRoce
+@Slow
 class ByzantineCampaignOverRdmaTest extends ByzantineCampaign {
   @Override
   protected int rounds() {

@@ -10,10 +10,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 
 /** The {@code remora} commands that use an RDMA card, started from the command line. */
 @SoftRoce
+@Slow
 class CommandTest {
   private static final String MAIN = "org.remora.apps.Main";
 

@@ -9,9 +9,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** Runs {@link InitCommands} on the played card. */
 @Integration
+@Slow
 class InitOverRdmaTest {
   @Test
   @Timeout(600)

@@ -17,10 +17,12 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.tests.log.Sum;
 import org.remora.tests.support.Await;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 
 /** Running members over RDMA connect to replaced and added machines. */
 @SoftRoce
+@Slow
 class MachinesOverRdmaTest {
   private static final int PORT = 7_600;
 

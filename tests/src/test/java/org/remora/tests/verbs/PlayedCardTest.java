@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 import org.remora.verbs.CrowdedHost;
 import org.remora.verbs.LyingCardHost;
 import org.remora.verbs.StoredConformance;
@@ -61,6 +62,7 @@ class PlayedCardTest {
   }
 
   @Test
+  @Slow
   void machinesAreReplacedAndAdded() throws Exception {
     PlayedCard.Ran ran = tests("", MachinesOverRdmaTest.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -73,12 +75,14 @@ class PlayedCardTest {
 
   @ParameterizedTest
   @ValueSource(strings = {E810, "atomics=0"})
+  @Slow
   void theMemoriesConformOn(String provider) throws Exception {
     PlayedCard.Ran ran = tests(provider, VerbsConformanceTest.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 
   @Test
+  @Slow
   void writesAreCheapAndEveryErrorIsSurvivedOrReported() throws Exception {
     PlayedCard.Ran ran = tests("keys=1 reads=1 resets=0", CardCosts.class, CardFaults.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -91,6 +95,7 @@ class PlayedCardTest {
   }
 
   @Test
+  @Slow
   void bytesMovedFollowBytesAppended() throws Exception {
     PlayedCard.Ran ran = tests("keys=1", GroupCosts.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -98,6 +103,7 @@ class PlayedCardTest {
   }
 
   @Test
+  @Slow
   void callsTakeTheirRoundTrips() throws Exception {
     PlayedCard.Ran ran = tests("keys=1", RoundTrips.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -106,6 +112,7 @@ class PlayedCardTest {
 
   @Test
   @Timeout(900)
+  @Slow
   void separateProcessesSurviveDrawnFaults() throws Exception {
     PlayedCard.Ran ran = tests(E810 + " lingers=1", CardCampaign.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -118,6 +125,7 @@ class PlayedCardTest {
   }
 
   @Test
+  @Slow
   void memoriesWithDisksConform() throws Exception {
     PlayedCard.Ran ran = tests(E810, StoredConformance.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -136,12 +144,14 @@ class PlayedCardTest {
   }
 
   @Test
+  @Slow
   void aSparseClusterRuns() throws Exception {
     PlayedCard.Ran ran = tests(E810 + " loopback=1", SparseOverRdmaTest.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 
   @Test
+  @Slow
   void theCardHoldsOnlyThePlansConnections() throws Exception {
     PlayedCard.Ran ran = tests(E810 + " loopback=1", SparseCosts.class, CrowdedHost.class);
     assertThat(ran.code()).as(ran.said()).isZero();
@@ -181,6 +191,7 @@ class PlayedCardTest {
     "torn=1, reads and writes of an 8-byte word are atomic",
     "races=1, compare-and-swap loses no update"
   })
+  @Slow
   void theProbeFindsWhatIsWrong(String provider, String broken) throws Exception {
     PlayedCard.Ran ran = card.run(provider, List.of(ProbeProgram.class.getName()));
     assertThat(ran.said()).contains("checked 5");

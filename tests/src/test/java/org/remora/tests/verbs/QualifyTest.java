@@ -23,12 +23,14 @@ import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 import org.remora.verbs.CardProbe;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
 /** {@code remora qualify} and {@code remora bench log --over rdma} on the played card. */
 @Integration
+@Slow
 class QualifyTest {
   @TempDir private static Path library;
   private static PlayedCard card;

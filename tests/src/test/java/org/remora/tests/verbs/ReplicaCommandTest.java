@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 
 /**
@@ -29,6 +30,7 @@ import org.remora.tests.support.SoftRoce;
  * JVM, and clients over HTTP.
  */
 @SoftRoce
+@Slow
 class ReplicaCommandTest {
   private static final String SECRET = "00112233445566778899aabbccddeeff";
   private static final int MEMBERS = 3;

@@ -21,10 +21,12 @@ import org.remora.apps.Main;
 import org.remora.group.GroupException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 
 /** Rings of nodes over RDMA. {@link PlayedCardTest} runs this too, with more decisions. */
 @SoftRoce
+@Slow
 class SparseOverRdmaTest {
   /** The decisions between two faults or changes. */
   private static final int DECISIONS = Integer.getInteger("remora.sparse.decisions", 3);

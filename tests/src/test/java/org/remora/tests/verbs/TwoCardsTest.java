@@ -22,6 +22,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
@@ -31,6 +32,7 @@ import org.remora.verbs.VerbsNode;
  * forwarding packets.
  */
 @SoftRoce
+@Slow
 class TwoCardsTest {
   private static final long SECONDS_MAX = 100;
   private static final int PORT = 7_400;

@@ -30,12 +30,14 @@ import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.VerbsMachine;
 import org.remora.verbs.WorkRequests;
 
 /** Every algorithm, unchanged, over memories behind an RDMA card. */
 @SoftRoce
+@Slow
 class VerbsAlgorithmsTest {
   private static final long SECONDS_MAX = 100;
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Search;
+import org.remora.tests.support.Slow;
 import org.remora.topology.Construction;
 import org.remora.topology.Graphs;
 import org.remora.topology.build.Layers;
@@ -162,6 +163,7 @@ class SeedCertificateTest {
   /** Growing uniform layers of 3 nodes to 5 and back gives every layer equally often. */
   @Search
   @Test
+  @Slow
   void growthAndShrinkageKeepLayersUniform() {
     for (int kind = 0; kind < 2; kind++) {
       for (int[] sizes : new int[][] {{3, 4}, {4, 5}, {3, 5}}) {

@@ -8,10 +8,12 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 
 /** Runs the channel conformance suites over RDMA, in the virtual machine with Soft-RoCE. */
 @SoftRoce
+@Slow
 final class RdmaChannelTest {
   private static Transport device() {
     return Transport.rdma(System.getProperty("remora.rdma.device", "rxe0"));

@@ -11,6 +11,7 @@ import org.remora.coordination.state.Rule;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** No liar succeeds in a {@link LiarRun}, unless one {@link Rule} is disabled. */
 class LiarRunsTest {
@@ -46,6 +47,7 @@ class LiarRunsTest {
 
   @Test
   @Search
+  @Slow
   void moreRuns() {
     run(3, 33);
   }
@@ -61,6 +63,7 @@ class LiarRunsTest {
   @Search
   @ParameterizedTest
   @EnumSource(value = Rule.class, mode = EnumSource.Mode.MATCH_NONE, names = "LIMITED_.*")
+  @Slow
   void withoutARuleSomeRunFails(Rule broken) {
     String violation = null;
     int seed = 0;

@@ -11,8 +11,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** Random runs of whole coordination servers, on both logs. */
+@Slow
 class LockRunsTest {
   private static void run(boolean byzantine, int from, int to) {
     for (int i = from; i < to; i++) {

@@ -26,11 +26,13 @@ import org.remora.ordering.config.ParsedEnvelope;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /**
  * Applies random commands to three replicas. One only applies them, one has verdicts from its door
  * and from helpers, and one restarts from snapshots. On the Byzantine log, orderer 3 lies.
  */
+@Slow
 class RandomMachineTest {
   @Test
   void aFewRuns() {

@@ -16,9 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.remora.ordering.config.BlockSignatures;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Slow;
 
 /** {@link Witness} and {@link History} at three BFT orderers with six blocks, of which some lie. */
 @Integration
+@Slow
 class OldOrderersTest {
   private static final int CONFIG = 3;
 

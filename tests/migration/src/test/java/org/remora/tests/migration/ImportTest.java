@@ -21,9 +21,11 @@ import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
+import org.remora.tests.support.Slow;
 
 /** The import finds all that a real ZooKeeper has written in the test, or refuses. */
 @Outside
+@Slow
 class ImportTest {
   @TempDir private Path directory;
   private Path data;

@@ -43,9 +43,11 @@ import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
+import org.remora.tests.support.Slow;
 
 /** ZooKeeper's client at the learners of a Byzantine group, whose members are processes. */
 @Outside
+@Slow
 class LyingReplicaTest {
   private static final String OPTIONS = " --tick-millis 1000 --session-millis-max 600000";
   private static final String LIAR = " --liar lies-to-clients,forges-everything";

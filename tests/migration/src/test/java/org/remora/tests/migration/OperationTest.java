@@ -20,9 +20,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** What operators and their monitors do with a running service. */
 @Outside
+@Slow
 class OperationTest {
   /** The place of the machine's boot id in the journal of a memory. */
   private static final int BOOT_ID_AT = 24;

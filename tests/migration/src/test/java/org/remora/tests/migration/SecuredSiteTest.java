@@ -25,9 +25,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Slow;
 
 /** ZooKeeper's own client logs in by Kerberos, and the audit log shows what it does. */
 @Outside
+@Slow
 class SecuredSiteTest {
   private static final String LOGIN_FILE = "java.security.auth.login.config";
   private static final String SERVICE = "zookeeper/localhost";

@@ -1,7 +1,6 @@
 package org.remora.tests.support;
 
 import java.util.List;
-import java.util.TreeSet;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.TestTag;
@@ -12,7 +11,7 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
  * and shows it every test of the module, whichever tier runs.
  */
 public final class TierCheck implements PostDiscoveryFilter {
-  /** The tags that a test may have together, in alphabetical order. */
+  /** The tags that a test may have together, in alphabetical order. Any may be {@link Slow}. */
   private static final List<String> ALLOWED =
       List.of(
           "[]",
@@ -31,7 +30,13 @@ public final class TierCheck implements PostDiscoveryFilter {
 
   @Override
   public FilterResult apply(TestDescriptor test) {
-    String tags = new TreeSet<>(test.getTags().stream().map(TestTag::getName).toList()).toString();
+    String tags =
+        test.getTags().stream()
+            .map(TestTag::getName)
+            .filter(tag -> !tag.equals("slow"))
+            .sorted()
+            .toList()
+            .toString();
     String id = test.getUniqueId().toString();
     if (id.contains("org.remora.") && !ALLOWED.contains(tags)) {
       throw new IllegalStateException(

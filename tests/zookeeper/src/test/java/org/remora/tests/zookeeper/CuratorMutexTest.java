@@ -18,10 +18,12 @@ import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Slow;
 
 /**
  * Curator's tests of its mutex. Two of them have races inside the client, and are replaced here.
  */
+@Slow
 public class CuratorMutexTest extends TestInterProcessMutex {
   private static final String LOCK = "/kept-lock";
 
