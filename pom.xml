@@ -18,6 +18,8 @@
     <module>bom</module>
     <module>tests/support</module>
     <module>memory-model</module>
+    <module>runtime</module>
+    <module>log</module>
     <module>consensus-crash</module>
     <module>consensus-byzantine</module>
     <module>topology</module>
@@ -556,8 +558,8 @@
               </configuration>
             </execution>
             <execution>
-              <!-- The arrows between rooms: what users get with a room is at most memory-model, unless its POM says
-                   otherwise. Its tests may use more. -->
+              <!-- The arrows between rooms: what users get with a room is at most memory-model and runtime, unless
+                   its POM says otherwise. Its tests may use more. -->
               <id>arrows</id>
               <goals>
                 <goal>enforce</goal>
@@ -571,6 +573,7 @@
                     </excludes>
                     <includes>
                       <include>org.remora:remora-memory-model</include>
+                      <include>org.remora:remora-runtime</include>
                     </includes>
                   </bannedDependencies>
                 </rules>

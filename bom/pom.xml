@@ -20,6 +20,16 @@
       </dependency>
       <dependency>
         <groupId>org.remora</groupId>
+        <artifactId>remora-runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.remora</groupId>
+        <artifactId>remora-log</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.remora</groupId>
         <artifactId>remora-consensus-crash</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -21,6 +21,16 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>org.remora</groupId>
+      <artifactId>remora-runtime</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.remora</groupId>
+      <artifactId>remora-log</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
@@ -72,6 +82,29 @@
           <!-- As a module this one would not see Micrometer, which it does not require at run time. -->
           <useModulePath>false</useModulePath>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>arrows</id>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>org.remora:*:*:*:compile</exclude>
+                    <exclude>org.remora:*:*:*:runtime</exclude>
+                  </excludes>
+                  <includes>
+                    <include>org.remora:remora-memory-model</include>
+                    <include>org.remora:remora-runtime</include>
+                    <include>org.remora:remora-log</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

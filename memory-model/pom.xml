@@ -9,14 +9,4 @@
   <artifactId>remora-memory-model</artifactId>
   <name>Remora memory model</name>
   <description>The abstract machine: processes, memories, regions, permissions, links, clock, coin and signer</description>
-
-  <build>
-    <resources>
-      <resource>
-        <!-- The number of the release. -->
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
-  </build>
 </project>

@@ -16,6 +16,11 @@
       <artifactId>remora-memory-model</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.remora</groupId>
+      <artifactId>remora-runtime</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <!-- Traces are JSON lines. -->
     <dependency>
       <groupId>tools.jackson.core</groupId>

@@ -36,6 +36,11 @@
     </dependency>
     <dependency>
       <groupId>org.remora</groupId>
+      <artifactId>remora-runtime</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.remora</groupId>
       <artifactId>remora-sim-backend</artifactId>
       <version>${project.version}</version>
     </dependency>
@@ -89,6 +94,7 @@
                   </excludes>
                   <includes>
                     <include>org.remora:remora-memory-model</include>
+                    <include>org.remora:remora-runtime</include>
                     <include>org.remora:remora-sim-backend</include>
                   </includes>
                 </bannedDependencies>

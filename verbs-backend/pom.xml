@@ -23,6 +23,11 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>org.remora</groupId>
+      <artifactId>remora-runtime</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>com.ibm.disni</groupId>
       <artifactId>disni</artifactId>
     </dependency>

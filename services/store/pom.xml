@@ -63,6 +63,8 @@
                   </excludes>
                   <includes>
                     <include>org.remora:remora-memory-model</include>
+                    <include>org.remora:remora-runtime</include>
+                    <include>org.remora:remora-log</include>
                     <include>org.remora:remora-consensus-crash</include>
                     <include>org.remora:remora-consensus-byzantine</include>
                     <include>org.remora:remora-socket-backend</include>

@@ -4,7 +4,9 @@
   "module" // the modules of the qualified exports are compiled later
 })
 module org.remora.crash {
+  requires transitive org.remora.log;
   requires transitive org.remora.memory;
+  requires transitive org.remora.runtime;
   requires static transitive org.jspecify;
   requires static micrometer.core;
   requires org.slf4j;
@@ -18,11 +20,4 @@ module org.remora.crash {
       org.remora.byzantine;
   exports org.remora.crash.log.testing to
       org.remora.checking;
-  exports org.remora.log;
-  exports org.remora.log.internal to
-      org.remora.admin,
-      org.remora.byzantine,
-      org.remora.coordination,
-      org.remora.group,
-      org.remora.ordering;
 }

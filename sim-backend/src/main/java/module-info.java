@@ -3,6 +3,7 @@
  */
 module org.remora.sim {
   requires transitive org.remora.memory;
+  requires transitive org.remora.runtime;
   requires static transitive org.jspecify;
   requires tools.jackson.core;
   requires java.xml;

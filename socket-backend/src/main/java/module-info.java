@@ -5,6 +5,7 @@
 @SuppressWarnings("module") // the command and the ordering service are compiled later
 module org.remora.socket {
   requires transitive org.remora.memory;
+  requires transitive org.remora.runtime;
   requires static transitive org.jspecify;
   requires org.slf4j;
 

@@ -5,6 +5,7 @@
 })
 module org.remora.verbs {
   requires transitive org.remora.memory;
+  requires transitive org.remora.runtime;
   requires static transitive org.jspecify;
   requires disni;
   requires org.slf4j;

@@ -39,8 +39,8 @@ public interface Memory {
 
   /**
    * Whether the host reports that this is not the memory's first incarnation. It does so by a
-   * number from 2 to {@link #RESTARTED_MAX}. False proves nothing unless the host {@linkplain
-   * org.remora.memory.disk.IncarnationFile#reported records its first start}.
+   * number from 2 to {@link #RESTARTED_MAX}. False proves nothing unless the host records its first
+   * start.
    */
   default boolean hasRestarted() {
     return incarnation() > 1 && incarnation() <= RESTARTED_MAX;

@@ -21,6 +21,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceRule;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -54,8 +55,9 @@ class ArchitectureTest {
   /** The modules, and which others each may use. */
   enum Room {
     MEMORY("memory-model"),
-    LOG("consensus-crash", "memory"),
-    CRASH("consensus-crash", "memory"),
+    RUNTIME("runtime", "memory"),
+    LOG("log", "memory"),
+    CRASH("consensus-crash", "memory", "log"),
     BYZANTINE("consensus-byzantine", "memory", "crash"),
     TOPOLOGY("topology"),
     SIM("sim-backend", "memory"),
@@ -112,13 +114,21 @@ class ArchitectureTest {
 
     Room(String folder, String... mayUse) {
       this.sources = Path.of("..", folder, "src", "main", "java");
-      // The interface of both logs comes with the artifact of the crash log.
-      boolean hasLog = name().equals("CRASH") || List.of(mayUse).contains("crash");
-      this.mayUse =
-          Stream.concat(Stream.of(mayUse), Stream.of("log").limit(hasLog ? 1 : 0)).toList();
+      this.mayUse = Stream.of(mayUse).flatMap(Room::withCompanion).toList();
     }
 
-    /** The name of the module, and of its top package. */
+    /**
+     * The runtime comes with the abstract machine, and the interface of logs with the crash log.
+     */
+    private static Stream<String> withCompanion(String room) {
+      return switch (room) {
+        case "memory" -> Stream.of(room, "runtime");
+        case "crash" -> Stream.of(room, "log");
+        default -> Stream.of(room);
+      };
+    }
+
+    /** The name of the module, and of its top package. The runtime's packages are in MEMORY's. */
     String root() {
       return "org.remora." + name().toLowerCase(Locale.ROOT);
     }
@@ -127,8 +137,22 @@ class ArchitectureTest {
       return root() + "..";
     }
 
-    static String packages(String room) {
-      return "org.remora." + room + "..";
+    /** The classes of this module. */
+    DescribedPredicate<JavaClass> classes() {
+      return DescribedPredicate.describe("belong to " + this, this::holds);
+    }
+
+    private boolean holds(JavaClass type) {
+      String name = type.getPackageName();
+      return RUNTIME_PACKAGES.contains(name)
+          ? this == RUNTIME
+          : (name + ".").startsWith(root() + ".");
+    }
+
+    /** The classes of any of these modules. */
+    static DescribedPredicate<JavaClass> classesOf(List<Room> rooms) {
+      return DescribedPredicate.describe(
+          "belong to " + rooms, type -> rooms.stream().anyMatch(room -> room.holds(type)));
     }
 
     /** Whether applications run with this module. The others are programs and tests. */
@@ -146,6 +170,13 @@ class ArchitectureTest {
       return Arrays.stream(values()).filter(Room::inhabited).toList();
     }
   }
+
+  private static final List<String> RUNTIME_PACKAGES =
+      javaFiles(Room.RUNTIME.sources).stream()
+          .map(file -> Room.RUNTIME.sources.relativize(file.getParent()).toString())
+          .map(folder -> folder.replace(File.separatorChar, '.'))
+          .distinct()
+          .toList();
 
   private static final JavaClasses HOUSE =
       new ClassFileImporter()
@@ -202,18 +233,18 @@ class ArchitectureTest {
           .and(DescribedPredicate.not(resideInAPackage("org.remora.byzantine.keys")));
 
   static ArchRule arrows(Room room) {
-    String[] allowed =
-        Stream.concat(Stream.of(room.packages()), room.mayUse.stream().map(Room::packages))
-            .toArray(String[]::new);
+    List<Room> allowed =
+        Arrays.stream(Room.values())
+            .filter(other ->
+                other == room || room.mayUse.contains(other.name().toLowerCase(Locale.ROOT)))
+            .toList();
     // A rule that finds no class to check fails: an inhabited room that is not on the class path is
     // noticed.
     return noClasses()
-        .that()
-        .resideInAPackage(room.packages())
+        .that(room.classes())
         .should()
         .dependOnClassesThat(
-            resideInAPackage("org.remora..")
-                .and(DescribedPredicate.not(resideInAnyPackage(allowed))))
+            resideInAPackage("org.remora..").and(DescribedPredicate.not(Room.classesOf(allowed))))
         .as(room + " uses nothing of ours but " + room.mayUse);
   }
 
@@ -233,12 +264,10 @@ class ArchitectureTest {
 
   /** The class path ignores module descriptors, and the command runs on it. */
   static ArchRule onlyExportsAreUsed(Room room) {
-    List<String> withDescriptor =
+    List<Room> withDescriptor =
         Arrays.stream(Room.values())
-            .filter(other -> !other.sources.equals(room.sources) && hasDescriptor(other.sources))
-            .map(Room::packages)
+            .filter(other -> other != room && hasDescriptor(other.sources))
             .toList();
-    String module = (room == Room.LOG ? Room.CRASH : room).root();
     DescribedPredicate<JavaClass> hidden =
         DescribedPredicate.describe(
             "are not exported to " + room.root(),
@@ -247,13 +276,12 @@ class ArchitectureTest {
                 return false;
               }
               List<String> to = EXPORTS.get(type.getPackageName());
-              return to == null || !(to.isEmpty() || to.contains(module));
+              return to == null || !(to.isEmpty() || to.contains(room.root()));
             });
     return noClasses()
-        .that()
-        .resideInAPackage(room.packages())
+        .that(room.classes())
         .should()
-        .dependOnClassesThat(hidden.and(resideInAnyPackage(withDescriptor.toArray(String[]::new))));
+        .dependOnClassesThat(hidden.and(Room.classesOf(withDescriptor)));
   }
 
   /** No cycle of packages, apart from the uses of its own parts by each of these facades. */

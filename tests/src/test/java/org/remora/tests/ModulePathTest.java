@@ -21,8 +21,9 @@ import org.remora.tests.support.Slow;
 @Slow
 class ModulePathTest {
   private static final String NEEDED =
-      ".*/(remora-(admin|group|migrate|memory-model|consensus-crash|socket-backend)|jackson-core"
-          + "|micrometer|prometheus|slf4j-api|snakeyaml-engine|jspecify|HdrHistogram)-[^/]*jar";
+      ".*/(remora-(admin|group|migrate|memory-model|runtime|log|consensus-crash|socket-backend)"
+          + "|jackson-core|micrometer|prometheus|slf4j-api|snakeyaml-engine|jspecify"
+          + "|HdrHistogram)-[^/]*jar";
 
   private static final String PROGRAM =
       """

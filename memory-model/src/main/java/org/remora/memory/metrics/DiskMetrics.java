@@ -2,7 +2,7 @@ package org.remora.memory.metrics;
 
 import java.nio.file.Path;
 import java.util.concurrent.atomic.LongAdder;
-import org.remora.memory.platform.Platform;
+import java.util.function.LongSupplier;
 
 /**
  * The measurements of a replica's store or a memory's journal. Only the owner of the files records
@@ -11,7 +11,7 @@ import org.remora.memory.platform.Platform;
 public final class DiskMetrics {
   private static final long IDLE = Long.MIN_VALUE;
 
-  private final Platform platform = Platform.current();
+  private final LongSupplier nanoTime;
   private final Path path;
   private final Histogram forces = new Histogram();
   private final Histogram snapshots = new Histogram();
@@ -20,9 +20,10 @@ public final class DiskMetrics {
   private volatile long snapshotBytes;
   private volatile long neededBytes;
 
-  /** Empty measurements of a file or directory. */
-  public DiskMetrics(Path path) {
+  /** Empty measurements of a file or directory, timed by the given clock. */
+  public DiskMetrics(Path path, LongSupplier nanoTime) {
     this.path = path;
+    this.nanoTime = nanoTime;
   }
 
   /** The file or directory. */
@@ -32,7 +33,7 @@ public final class DiskMetrics {
 
   /** Records the start of a forced write. Only one may run at a time. */
   public void beforeForce() {
-    forcingSince = platform.nanoTime();
+    forcingSince = nanoTime.getAsLong();
   }
 
   /** Records the end of that write, successful or not. */
@@ -49,7 +50,7 @@ public final class DiskMetrics {
   /** The age of the running forced write, in nanoseconds; 0 if there is none. */
   public long forcingNanos() {
     long since = forcingSince;
-    return since == IDLE ? 0 : platform.nanoTime() - since;
+    return since == IDLE ? 0 : nanoTime.getAsLong() - since;
   }
 
   /** The times that complete snapshots took to write. A journal has none. */

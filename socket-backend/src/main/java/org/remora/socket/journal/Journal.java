@@ -176,7 +176,7 @@ public final class Journal {
     this.lock = lock;
     file = lock.file;
     volume = Volume.around(file);
-    metrics = new DiskMetrics(file);
+    metrics = new DiskMetrics(file, Platform.current()::nanoTime);
     policy = durability.policy();
     this.number = number;
     this.incarnation = incarnation;

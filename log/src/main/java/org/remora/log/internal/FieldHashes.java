@@ -10,7 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.remora.memory.Value;
 
-/** Encodes and compares the results of {@link org.remora.crash.log.CheckedMachine#fieldHashes}. */
+/** Encodes and compares the results of {@code CheckedMachine.fieldHashes}. */
 public final class FieldHashes {
   private static final int FIELDS_MAX = 256;
   private static final int NAME_BYTES_MAX = 64;

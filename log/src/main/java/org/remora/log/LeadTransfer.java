@@ -9,8 +9,7 @@ public interface LeadTransfer {
    * stays the leader like any other.
    *
    * @return false if it led already. Fails with an {@link IllegalArgumentException} if it does not
-   *     lead within ten seconds, and with a {@link org.remora.crash.log.ClosedReplicaException} if
-   *     it stops
+   *     lead within ten seconds, and with a {@code ClosedReplicaException} if it stops
    */
   CompletableFuture<Boolean> takeLead();
 }

@@ -207,7 +207,7 @@ final class RecordWriter {
       DiskWatch.Lane disk,
       long gatherMillis) {
     this.directory = directory;
-    metrics = new DiskMetrics(directory);
+    metrics = new DiskMetrics(directory, Platform.current()::nanoTime);
     this.forces = forces;
     this.gatherMillis = gatherMillis;
     this.needed = needed;

@@ -28,8 +28,7 @@ public record LogStatus(
     UP,
     /**
      * The log works, but some members do not answer, so it tolerates fewer failures. Or the state
-     * machine reports {@linkplain org.remora.crash.log.CheckedMachine#trouble trouble}. Or the disk
-     * of its store is nearly full.
+     * machine reports {@code CheckedMachine.trouble}. Or the disk of its store is nearly full.
      */
     DEGRADED,
     /** This replica misses entries. */

@@ -7,8 +7,8 @@ import org.remora.memory.Value;
 
 /**
  * One replica of a replicated log. All replicas apply the same commands in the same order to their
- * {@link org.remora.crash.log.StateMachine}. A service that uses only this interface runs on the
- * log that tolerates crashes and on the log that tolerates Byzantine replicas.
+ * {@code StateMachine}. A service that uses only this interface runs on the log that tolerates
+ * crashes and on the log that tolerates Byzantine replicas.
  *
  * <p>The methods may be called from any thread, and do not block. Futures complete on the event
  * loop of the replica's process, so callbacks on them must be short. Waiting there would deadlock.
@@ -39,13 +39,12 @@ public interface Log {
    *
    * @return the state machine's result. The future can fail with:
    *     <ul>
-   *       <li>{@link org.remora.crash.log.OverloadedException}: too many commands of this replica
-   *           are unanswered. The command was not sent, and never takes effect.
-   *       <li>{@link org.remora.crash.log.CommandFailedException}: the command was applied, and the
-   *           state machine threw. The message begins with the class of what it threw.
-   *       <li>{@link org.remora.crash.log.ClosedReplicaException} or {@link
-   *           org.remora.crash.log.SessionEndedException}: the command takes effect at most once,
-   *           and this replica cannot tell whether it does.
+   *       <li>{@code OverloadedException}: too many commands of this replica are unanswered. The
+   *           command was not sent, and never takes effect.
+   *       <li>{@code CommandFailedException}: the command was applied, and the state machine threw.
+   *           The message begins with the class of what it threw.
+   *       <li>{@code ClosedReplicaException} or {@code SessionEndedException}: the command takes
+   *           effect at most once, and this replica cannot tell whether it does.
    *     </ul>
    *
    * @throws IllegalArgumentException if the command is ⊥ or longer than {@link #commandBytes}
@@ -57,8 +56,7 @@ public interface Log {
    * Waiting commands are sent in order. Their number is limited, too.
    *
    * @param waitNanosMax the longest wait for room, in nanoseconds; after it the future fails with
-   *     {@link org.remora.crash.log.OverloadedException}. The time from sending to the answer has
-   *     no bound
+   *     {@code OverloadedException}. The time from sending to the answer has no bound
    * @throws IllegalArgumentException if the command is ⊥ or too long, or the time is not positive
    */
   CompletableFuture<Value> append(Value command, long waitNanosMax);
@@ -67,17 +65,17 @@ public interface Log {
    * Queries the state machine linearizably: the answer reflects everything that a correct replica
    * had answered before this call.
    *
-   * @return the answer. The future fails with whatever the state machine throws, with {@link
-   *     org.remora.crash.log.OverloadedException} if too many reads are unanswered, or with {@link
-   *     org.remora.crash.log.ClosedReplicaException}
+   * @return the answer. The future fails with whatever the state machine throws, with {@code
+   *     OverloadedException} if too many reads are unanswered, or with {@code
+   *     ClosedReplicaException}
    */
   CompletableFuture<Value> read(Value question);
 
   /**
    * Queries this replica's state machine as it is, which may lag behind the others by any time.
    *
-   * @return the answer. The future fails with whatever the state machine throws, or with {@link
-   *     org.remora.crash.log.ClosedReplicaException}
+   * @return the answer. The future fails with whatever the state machine throws, or with {@code
+   *     ClosedReplicaException}
    */
   CompletableFuture<Value> readStale(Value question);
 
@@ -98,9 +96,8 @@ public interface Log {
 
   /**
    * Stops this replica in good order: it rejects new requests, and waits up to a second for the
-   * answers to pending ones. Those that remain fail with {@link
-   * org.remora.crash.log.ClosedReplicaException}. The process keeps running. May be called at any
-   * time, also repeatedly and after a failure.
+   * answers to pending ones. Those that remain fail with {@code ClosedReplicaException}. The
+   * process keeps running. May be called at any time, also repeatedly and after a failure.
    *
    * @return completes when the replica has stopped; never fails
    */
@@ -108,10 +105,9 @@ public interface Log {
 
   /**
    * A capability that not every log has. The Byzantine log has {@link SignedRequests}, {@link
-   * FaultStatus} and {@link org.remora.crash.log.Backups}. The crash log has {@link LeadTransfer},
-   * {@link org.remora.crash.log.Reconfigurable}, {@link org.remora.crash.log.ClientSessions},
-   * {@link org.remora.crash.log.Backups}, {@link org.remora.crash.log.LossRecovery} and {@link
-   * org.remora.crash.log.DetailedStatus}.
+   * FaultStatus} and {@code Backups}. The crash log has {@link LeadTransfer}, {@code
+   * Reconfigurable}, {@code ClientSessions}, {@code Backups}, {@code LossRecovery} and {@code
+   * DetailedStatus}.
    *
    * @param kind the interface of the capability
    * @return empty if this log lacks it
