@@ -1,4 +1,5 @@
 /** Graphs, expansion certificates, exact tolerance, adversary search and the planner. */
+@SuppressWarnings("module") // the command is compiled later
 module org.remora.topology {
   requires static transitive org.jspecify;
   requires transitive tools.jackson.core;
@@ -8,4 +9,10 @@ module org.remora.topology {
   requires java.xml;
 
   exports org.remora.topology;
+  exports org.remora.topology.io to
+      org.remora.apps;
+  exports org.remora.topology.network to
+      org.remora.apps;
+  exports org.remora.topology.picture to
+      org.remora.apps;
 }

@@ -223,7 +223,7 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
   }
 
   /** Throws {@link BadGraphException} if only some of the nodes have a zone. */
-  void requireAllOrNoZones(Predicate<Node> hasZone) {
+  public void requireAllOrNoZones(Predicate<Node> hasZone) {
     Node without = nodes.stream().filter(hasZone.negate()).findFirst().orElse(null);
     if (without != null && nodes.stream().anyMatch(hasZone)) {
       String name = without.name();

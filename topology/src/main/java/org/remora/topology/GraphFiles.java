@@ -24,6 +24,7 @@ import org.remora.topology.io.JsonTree;
 import org.remora.topology.io.NodeLinkGraph;
 import org.remora.topology.io.SlurmGraph;
 import org.remora.topology.io.Table;
+import org.remora.topology.io.TextFile;
 
 /**
  * Reads and writes graph files. The file extension selects the format. The planner's own JSON files

@@ -64,8 +64,8 @@ public final class Zones {
     return zoneOf.clone();
   }
 
-  /** The sizes of the zones. */
-  int[] sizes() {
+  /** The sizes of the zones, in the order of {@link #names}. */
+  public int[] sizes() {
     int[] sizes = new int[names.size()];
     for (int zone : zoneOf) {
       sizes[zone]++;

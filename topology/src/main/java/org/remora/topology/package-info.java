@@ -15,9 +15,10 @@
  * {@link org.remora.topology.Plan#toGraph}. Inside, nodes are numbered from 0; files and messages
  * to people number them from 1.
  *
- * <p>The subpackages are not exported: {@code io} parses files, {@code build} constructs graphs,
- * {@code bounds} proves tolerances, {@code search} looks for counterexamples, and {@code picture}
- * draws. Each uses only {@code core} and public types of this package.
+ * <p>The subpackages are not for applications: {@code io} parses files, {@code build} constructs
+ * graphs, {@code bounds} proves tolerances, {@code search} looks for counterexamples, {@code
+ * network} plans for switches and cables, and {@code picture} draws. Each uses only {@code core}
+ * and public types of this package, and {@code network} also {@code io}.
  *
  * <p>[ABCGPT18]: Aguilera, Ben-David, Calciu, Guerraoui, Petrank, Toueg, <i>Passing Messages while
  * Sharing Memory</i>, PODC 2018.

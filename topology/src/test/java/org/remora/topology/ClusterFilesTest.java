@@ -15,6 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
+import org.remora.topology.io.ZoneFile;
+import org.remora.topology.network.Network;
+import org.remora.topology.network.Outages;
 
 /** The files that describe real clusters: inventories, NetBox, Slurm and ibnetdiscover. */
 class ClusterFilesTest {

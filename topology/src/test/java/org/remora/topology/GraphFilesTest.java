@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Slow;
 import org.remora.topology.core.EdgeList;
+import org.remora.topology.picture.GraphPicture;
 
 @Slow
 class GraphFilesTest {

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.topology.build.SmallGraphs;
+import org.remora.topology.picture.GraphPicture;
 import org.w3c.dom.Document;
 import org.w3c.dom.NodeList;
 

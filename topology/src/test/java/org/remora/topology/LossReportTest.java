@@ -26,6 +26,7 @@ import org.remora.topology.build.PolarityGraph;
 import org.remora.topology.build.SmallGraphs;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.core.SeedStream;
+import org.remora.topology.network.OutageReport;
 
 /** The claims about lost machines, against trying every loss and every crash. */
 @Slow

@@ -17,6 +17,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.tests.support.Search;
 import org.remora.topology.build.SmallGraphs;
 import org.remora.topology.core.SeedStream;
+import org.remora.topology.network.Connections;
+import org.remora.topology.network.Network;
+import org.remora.topology.network.NetworkPlan;
+import org.remora.topology.network.OutageReport;
+import org.remora.topology.network.Outages;
 
 class NetworkTest {
   /** A network from cables like {@code a:1-b:2}; nodes in order of appearance. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 import org.remora.topology.core.EdgeList;
+import org.remora.topology.io.ZoneFile;
 
 /** Graph files as people, spreadsheets and other tools write them. */
 class ReadingTest {

@@ -14,6 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.topology.build.SmallGraphs;
+import org.remora.topology.io.ZoneFile;
+import org.remora.topology.network.Connections;
+import org.remora.topology.network.Network;
+import org.remora.topology.network.Outages;
 
 /** The readers count devices, ports and zones, however a file spells them. */
 class SpellingsTest {

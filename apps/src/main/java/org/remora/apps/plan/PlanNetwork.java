@@ -12,11 +12,11 @@ import org.remora.apps.common.OutputFile;
 import org.remora.socket.Endpoint;
 import org.remora.topology.BadGraphException;
 import org.remora.topology.Cabling;
-import org.remora.topology.Network;
-import org.remora.topology.NetworkPlan;
 import org.remora.topology.Plan;
 import org.remora.topology.PlanRequest;
 import org.remora.topology.QueuePairs;
+import org.remora.topology.network.Network;
+import org.remora.topology.network.NetworkPlan;
 import picocli.CommandLine.Option;
 import tools.jackson.core.JsonGenerator;
 

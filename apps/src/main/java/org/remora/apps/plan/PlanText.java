@@ -12,7 +12,6 @@ import org.remora.apps.common.JsonArrays;
 import org.remora.group.sparse.SparseCluster;
 import org.remora.topology.Certificate;
 import org.remora.topology.LossReport;
-import org.remora.topology.OutageReport;
 import org.remora.topology.Plan;
 import org.remora.topology.PlanDiff;
 import org.remora.topology.Reinforcement;
@@ -20,6 +19,7 @@ import org.remora.topology.Spectrum;
 import org.remora.topology.Tolerance;
 import org.remora.topology.ZoneReport;
 import org.remora.topology.Zones;
+import org.remora.topology.network.OutageReport;
 import tools.jackson.core.JsonGenerator;
 
 /**

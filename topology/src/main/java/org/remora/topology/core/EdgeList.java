@@ -2,6 +2,7 @@ package org.remora.topology.core;
 
 import java.util.Arrays;
 import java.util.function.IntPredicate;
+import org.remora.topology.CompactGraph;
 
 /**
  * A growing list of undirected edges. Each edge is stored with its smaller node number first. The
@@ -14,6 +15,20 @@ public final class EdgeList {
   /** An empty list with room for this many edges before it must grow. */
   public EdgeList(int capacity) {
     edges = new long[Math.max(capacity, 8)];
+  }
+
+  /** The edges of a graph, each once with the smaller end first, in ascending order. */
+  public static EdgeList of(CompactGraph graph) {
+    EdgeList list = new EdgeList(graph.edges());
+    for (int v = 0; v < graph.nodes(); v++) {
+      for (int i = 0; i < graph.degree(v); i++) {
+        int u = graph.neighbour(v, i);
+        if (v < u) {
+          list.add(v, u);
+        }
+      }
+    }
+    return list;
   }
 
   /** Appends the edge {a, b}, in either order of its ends. */

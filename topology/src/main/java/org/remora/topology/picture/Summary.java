@@ -10,7 +10,7 @@ import org.remora.topology.Zones;
 import org.remora.topology.core.Adjacency;
 
 /** The head of a picture: what the plan survives, in words and with a bar for each loss. */
-public final class Summary {
+final class Summary {
   /** The width of the summary before it is scaled to that of the drawing. */
   static final double WIDTH = 720;
 
@@ -51,7 +51,7 @@ public final class Summary {
   }
 
   /** The whole picture of a plan, whose links are {@code graph}: the summary above a drawing. */
-  public static String withDrawing(
+  static String withDrawing(
       Plan plan, Adjacency graph, LossReport losses, @Nullable Reinforcement reinforcement) {
     Svg svg = new Svg();
     Summary summary = new Summary(svg, plan, losses);

@@ -1,4 +1,4 @@
-package org.remora.topology;
+package org.remora.topology.io;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,9 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.function.Function;
+import org.remora.topology.BadGraphException;
 
 /** Reads text files in UTF-8. */
-final class TextFile {
+public final class TextFile {
   private static final String NO_TEXT = "the file is not text in UTF-8; save it as UTF-8";
 
   /** Kinds of files that are not text, with their first bytes and advice for the user. */
@@ -43,7 +44,7 @@ final class TextFile {
    * @throws BadGraphException if it is no text, or {@code understand} throws one
    * @throws UncheckedIOException if reading fails
    */
-  static <T> T read(Path file, Function<String, T> understand) {
+  public static <T> T read(Path file, Function<String, T> understand) {
     String name = String.valueOf(file.getFileName());
     try {
       byte[] bytes = Files.readAllBytes(file);

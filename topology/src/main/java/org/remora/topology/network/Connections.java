@@ -1,4 +1,4 @@
-package org.remora.topology;
+package org.remora.topology.network;
 
 import java.io.IOException;
 import java.io.Writer;
@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.CompactGraph;
+import org.remora.topology.Plan;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.io.Csv;
 
@@ -53,7 +55,7 @@ public record Connections(List<End> ends, int busiestPort) {
       load[h] = new int[port[h].length];
       each.add(new ArrayList<>());
     }
-    EdgeList edges = plan.edgeList();
+    EdgeList edges = EdgeList.of(plan);
     for (int i = 0; i < edges.size(); i++) {
       int a = edges.from(i);
       int b = edges.to(i);

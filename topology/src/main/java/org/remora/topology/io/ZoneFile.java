@@ -1,4 +1,4 @@
-package org.remora.topology;
+package org.remora.topology.io;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,12 +9,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.remora.topology.io.CablingBuilder;
-import org.remora.topology.io.HostList;
-import org.remora.topology.io.HostNames;
-import org.remora.topology.io.Names;
-import org.remora.topology.io.SlurmGraph;
-import org.remora.topology.io.Table;
+import org.remora.topology.BadGraphException;
+import org.remora.topology.Cabling;
+import org.remora.topology.GraphFiles;
+import org.remora.topology.Zones;
 
 /**
  * A table file that lists the nodes of a cluster, one or a host list per row, as input for planning

@@ -1,7 +1,11 @@
-package org.remora.topology;
+package org.remora.topology.picture;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.topology.picture.Summary;
+import org.remora.topology.LossReport;
+import org.remora.topology.Plan;
+import org.remora.topology.Reinforcement;
+import org.remora.topology.core.Adjacency;
+import org.remora.topology.core.EdgeList;
 
 /**
  * Draws a {@link Plan} of any size as SVG. The picture says how many crashed processes and how many
@@ -24,7 +28,7 @@ public final class GraphPicture {
     LossReport losses = plan.losses();
     return Summary.withDrawing(
         plan,
-        plan.graph().adjacency(),
+        Adjacency.of(plan.graph().nodes(), EdgeList.of(plan.graph())),
         losses == null ? LossReport.of(plan) : losses,
         reinforcement);
   }

@@ -1,8 +1,11 @@
-package org.remora.topology;
+package org.remora.topology.network;
 
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.remora.topology.CompactGraph;
+import org.remora.topology.LossReport;
+import org.remora.topology.Zones;
 
 /**
  * The result of a search for device failures that stop consensus. The devices are the switches,

@@ -1,4 +1,4 @@
-package org.remora.topology;
+package org.remora.topology.network;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,6 +9,10 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.BadGraphException;
+import org.remora.topology.Cabling;
+import org.remora.topology.Zones;
+import org.remora.topology.core.Adjacency;
 import org.remora.topology.core.EdgeList;
 import org.remora.topology.io.DoubtfulDevices;
 import org.remora.topology.io.HostFinder;
@@ -41,7 +45,7 @@ public final class Network {
   private final String reason;
   private final int[] hosts;
   private final List<List<Card>> cards = new ArrayList<>();
-  private final CompactGraph switches;
+  private final Adjacency switches;
   private final List<String> notes;
 
   private Network(Cabling cabling, HostFinder.Found found) {
@@ -74,7 +78,7 @@ public final class Network {
         between.add(a, b);
       }
     }
-    switches = CompactGraph.of(n, between);
+    switches = Adjacency.of(n, between);
     List<String> all = new ArrayList<>(cabling.notes());
     if (direct > 0) {
       String cables = Names.count(direct, "cable that connects", "cables that connect");
@@ -284,7 +288,7 @@ public final class Network {
   }
 
   /** The cables between switches, by the numbers of all nodes. */
-  CompactGraph switches() {
+  Adjacency switches() {
     return switches;
   }
 }

@@ -1,10 +1,11 @@
-package org.remora.topology;
+package org.remora.topology.network;
 
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
+import org.remora.topology.core.Adjacency;
 
 /**
  * Finds which devices of a network may fail without stopping consensus: switches, hosts, and racks
@@ -21,7 +22,7 @@ import java.util.TreeMap;
  * losing that switch cuts the host off, and is at least as bad as losing the host. So the search
  * tries the switch and skips the host.
  */
-final class Outages {
+public final class Outages {
   /** The limit on the steps of all trials together: a few seconds. */
   private static final long WORK_MAX = 800_000_000;
 
@@ -97,7 +98,7 @@ final class Outages {
    * The same for Hybrid Ben-Or. The links of the plan do not matter: each host that is left votes,
    * and no other does.
    */
-  static OutageReport of(Network network) {
+  public static OutageReport of(Network network) {
     return of(network, MAJORITY, 0);
   }
 
@@ -178,7 +179,7 @@ final class Outages {
   }
 
   private void mark(int start, int number) {
-    CompactGraph switches = network.switches();
+    Adjacency switches = network.switches();
     part[start] = number;
     queue[0] = start;
     int size = 1;

@@ -1,9 +1,15 @@
-package org.remora.topology;
+package org.remora.topology.network;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.BadGraphException;
+import org.remora.topology.Plan;
+import org.remora.topology.PlanRequest;
+import org.remora.topology.Planner;
+import org.remora.topology.Seed;
+import org.remora.topology.Zones;
 import org.remora.topology.core.SeedStream;
 
 /**
