@@ -1,4 +1,5 @@
 /** A coordination service for clients of ZooKeeper. */
+@SuppressWarnings("module") // the command is compiled later
 module org.remora.coordination {
   requires transitive org.remora.crash;
   requires transitive org.remora.group;
@@ -12,4 +13,6 @@ module org.remora.coordination {
   requires static org.junit.jupiter.api;
 
   exports org.remora.coordination;
+  exports org.remora.coordination.migrate to
+      org.remora.apps;
 }

@@ -1,6 +1,7 @@
 /** A key-value store on the replicated logs, with its HTTP server and client. */
 // Micrometer has only automatic modules, and StoreServer takes one of its types.
-@SuppressWarnings({"requires-automatic", "requires-transitive-automatic"})
+// The module of the qualified exports is compiled later.
+@SuppressWarnings({"requires-automatic", "requires-transitive-automatic", "module"})
 module org.remora.store {
   requires transitive org.remora.admin;
   requires transitive org.remora.byzantine;
@@ -17,4 +18,8 @@ module org.remora.store {
   exports org.remora.store;
   exports org.remora.store.backup;
   exports org.remora.store.byzantine;
+  exports org.remora.store.byzantine.server to
+      org.remora.apps;
+  exports org.remora.store.machine to
+      org.remora.apps;
 }

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.disk.DivergedFiles;
 import org.remora.memory.disk.IdentityFile;
 

@@ -13,6 +13,7 @@ import org.remora.byzantine.log.SharedHistory;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.MachineList;
+import org.remora.group.config.StoreReport;
 import org.remora.group.database.DatabaseMachine;
 import org.remora.group.member.LongestStore;
 import org.remora.group.service.ServiceMachine;

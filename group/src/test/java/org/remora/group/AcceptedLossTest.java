@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.LossReport;
+import org.remora.group.config.StoreReport;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Search;

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.Archive.Resolution;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.CheckedMachine;
+import org.remora.group.config.StoreReport;
 import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 import org.remora.tests.support.OneThread;

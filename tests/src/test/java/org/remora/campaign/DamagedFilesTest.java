@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.campaign.internal.Damage;
-import org.remora.group.StoreReport;
+import org.remora.group.config.StoreReport;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 import org.remora.tests.support.Slow;

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.Random;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
-import org.remora.store.KeyValueStore;
-import org.remora.store.StoreCommand;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 
 /** Puts small and large values under a few keys, or fills the store. */
 record StoreWorkload(boolean fills) implements Workload {

@@ -198,11 +198,13 @@ class ArchitectureTest {
           "org.remora.admin",
           "org.remora.byzantine",
           "org.remora.checking",
+          "org.remora.coordination",
           "org.remora.crash",
           "org.remora.crash.log",
           "org.remora.group",
           "org.remora.ordering",
           "org.remora.socket",
+          "org.remora.store",
           "org.remora.testing",
           "org.remora.topology");
 

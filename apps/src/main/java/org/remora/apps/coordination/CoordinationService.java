@@ -27,7 +27,7 @@ import org.remora.coordination.CoordinationServer;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.CoordinationState;
 import org.remora.coordination.LocalCoordination;
-import org.remora.coordination.Migration;
+import org.remora.coordination.migrate.Migration;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;

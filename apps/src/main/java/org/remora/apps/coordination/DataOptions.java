@@ -12,7 +12,7 @@ import org.remora.admin.Backup;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.group.StoreService;
 import org.remora.coordination.CoordinationState;
-import org.remora.coordination.Migration;
+import org.remora.coordination.migrate.Migration;
 import picocli.CommandLine.Option;
 
 /** The command-line options that move data into a coordination service, or out of it. */

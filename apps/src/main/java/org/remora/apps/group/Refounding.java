@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.remora.admin.AdminException;
 import org.remora.admin.Backup;
-import org.remora.admin.LossJson;
 import org.remora.admin.signed.Succession;
+import org.remora.admin.text.LossJson;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.coordination.CoordinationState;
@@ -21,7 +21,7 @@ import org.remora.group.config.Seat;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.backup.Restoration;
-import org.remora.store.backup.StoreBackup;
+import org.remora.store.machine.StoreBackup;
 
 /**
  * {@code remora client restore FILE --on N,N}: chooses the first members of a restored crash log.

@@ -20,10 +20,10 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.disk.StoreCheck;
-import org.remora.store.KeyValueStore;
 import org.remora.store.StoreServer;
 import org.remora.store.backup.Restoration;
-import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyValueStore;
 
 /** The key-value store at one member, on either log. It can be restored from a backup first. */
 public final class StoreService implements HostedService {

@@ -32,8 +32,8 @@ import org.remora.group.Member;
 import org.remora.group.config.GroupFile;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
-import org.remora.store.KeyValueStore;
-import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyValueStore;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Slow;
 

@@ -56,7 +56,7 @@ import org.remora.group.Query;
 import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.memory.Value;
-import org.remora.store.KeyValueStore;
+import org.remora.store.machine.KeyValueStore;
 import org.remora.subjects.DigestMachine;
 import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;

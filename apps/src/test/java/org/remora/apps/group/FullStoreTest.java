@@ -22,13 +22,13 @@ import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.Value;
 import org.remora.store.KeyValueClient;
-import org.remora.store.KeyValueStore;
-import org.remora.store.RestoreCommand;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.store.StoreServer;
 import org.remora.store.byzantine.ByzantineStoreClient;
-import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.RestoreCommand;
 import org.remora.tests.support.Integration;
 
 /** A full store, as clients and operators see it. */

@@ -23,8 +23,8 @@ import org.remora.group.Member;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.socket.Endpoint;
-import org.remora.store.KeyValueStore;
-import org.remora.store.StoreCommand;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 import org.remora.tests.support.Integration;
 
 @Integration

@@ -15,7 +15,7 @@ import org.remora.apps.Ran;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.release.Release;
-import org.remora.store.KeyValueStore;
+import org.remora.store.machine.KeyValueStore;
 import org.remora.tests.support.Integration;
 
 /** The releases in {@code client status}, with members over sockets in this JVM. */

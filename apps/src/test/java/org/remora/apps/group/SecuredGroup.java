@@ -28,7 +28,7 @@ import org.remora.group.MemberStarter;
 import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.store.StoreServer;
-import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
 
 /**
  * A group of {@code init} in this JVM. Each member and client has a folder of its own, with only

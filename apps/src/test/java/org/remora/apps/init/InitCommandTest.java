@@ -31,7 +31,7 @@ import org.remora.group.Group;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Transport;
 import org.remora.socket.Endpoint;
-import org.remora.store.KeyValueStore;
+import org.remora.store.machine.KeyValueStore;
 import org.remora.tests.support.Integration;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.remora.group.StoreReport;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.files.DurableFiles;
 import org.slf4j.Logger;

@@ -251,7 +251,7 @@ public final class AdminClient {
    * What the members still have of the log, according to one replica; empty if it does not answer.
    * Changes nothing.
    *
-   * @return a JSON object that {@link LossJson} reads
+   * @return a JSON object with the fields of a {@link org.remora.crash.log.LossReport}
    * @throws AdminException if it refuses the request
    */
   public Optional<String> loss(int replica) throws AdminException, InterruptedException {

@@ -50,7 +50,7 @@ import org.remora.socket.TlsSecurity;
  * PUT  /restore/HASH?offset=N  a piece of the backup that has this SHA-256 hash
  * POST /restore/HASH           restores it: 202 meanwhile, then 200 or 409. {@link Backup#restore}
  *                              calls both
- * GET  /accept-loss            200 and a report on lost data ({@link LossJson})
+ * GET  /accept-loss            200 and a report on lost data, in JSON
  * POST /accept-loss?entry=N    200: continues the log, giving up all entries after N
  * POST /upgrade-service/V      at a typed service: 200 once the group runs version V, or 409. Each
  *                              further /N is a replica that the switch does not wait for

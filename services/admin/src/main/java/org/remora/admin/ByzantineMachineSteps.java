@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient.Confirmed;
 import org.remora.admin.signed.Succession;
+import org.remora.admin.text.Json;
 import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.config.ByzantineGroup;

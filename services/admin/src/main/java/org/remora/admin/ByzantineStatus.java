@@ -1,6 +1,6 @@
 package org.remora.admin;
 
-import static org.remora.admin.Json.number;
+import static org.remora.admin.text.Json.number;
 
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.Json;
 import org.remora.admin.text.JsonText;
 import org.remora.memory.ProcessSet;
 

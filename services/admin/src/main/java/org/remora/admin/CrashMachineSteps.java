@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.Json;
 import org.remora.group.Group;
 import org.remora.group.Location;
 

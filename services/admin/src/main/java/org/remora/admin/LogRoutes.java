@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.remora.admin.text.LossJson;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.Configuration;

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.remora.admin.http.FailureText;
 import org.remora.admin.signed.Succession;
+import org.remora.admin.text.Json;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.Location;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.signed.Succession;
+import org.remora.admin.text.Json;
 import org.remora.group.Group;
 import org.remora.group.Location;
 import org.remora.group.config.Seat;

@@ -1,6 +1,6 @@
 package org.remora.admin;
 
-import static org.remora.admin.Json.number;
+import static org.remora.admin.text.Json.number;
 
 import java.util.Collections;
 import java.util.List;
@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.http.FailureText;
+import org.remora.admin.text.Json;
 
 /**
  * Checks whether an operator may restart the next server in a rolling restart of a group on the log

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.remora.admin.http.FailureText;
+import org.remora.admin.text.Json;
 import org.remora.group.GroupException;
 import org.remora.group.spi.Supervision;
 import org.remora.memory.ProcessSet;

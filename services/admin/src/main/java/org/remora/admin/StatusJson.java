@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.admin.text.JsonText;
+import org.remora.admin.text.LossJson;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.FaultStatus;
 import org.remora.log.LogStatus;

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.text.LossJson;
 import org.remora.byzantine.keys.Ed25519;
 import org.remora.byzantine.keys.Ed25519Signer;
 import org.remora.byzantine.keys.Membership;

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.remora.coordination.migrate.Migration;
 import org.remora.coordination.server.Server;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
@@ -67,6 +68,7 @@ public final class CoordinationServer implements AutoCloseable {
    * @param migration the import; null for none
    * @throws IOException if the import fails. The server is closed then
    */
+  @SuppressWarnings("exports") // only the command imports
   public void serve(@Nullable Migration migration) throws IOException {
     if (migration != null) {
       // Import only after listening has succeeded: if ZooKeeper still runs, its address is in use,
@@ -100,27 +102,8 @@ public final class CoordinationServer implements AutoCloseable {
       InetSocketAddress address,
       CoordinationSettings settings)
       throws IOException {
-    return start(process, replica, state, log, address, settings, null);
-  }
-
-  /**
-   * Imports the data of a ZooKeeper server, then starts to serve clients. Blocks until the import
-   * is done.
-   *
-   * @param migration the import; null for none
-   * @throws IOException also if {@link Migration#run} fails
-   */
-  public static CoordinationServer start(
-      ProcessContext process,
-      Replica replica,
-      CoordinationState state,
-      LogSettings log,
-      InetSocketAddress address,
-      CoordinationSettings settings,
-      @Nullable Migration migration)
-      throws IOException {
     CoordinationServer server = listen(process, replica, state, address, settings);
-    server.serve(migration);
+    server.serve(null);
     return server;
   }
 

@@ -62,7 +62,9 @@ public final class CoordinationState implements CheckedMachine, StateLimit.Machi
     return true;
   }
 
-  ReplicatedState replicated() {
+  /** The state itself, for imports and exports. Not for applications. */
+  @SuppressWarnings("exports")
+  public ReplicatedState replicated() {
     return state;
   }
 

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.remora.coordination.migrate.Migration;
 import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Group;
@@ -186,8 +187,9 @@ public final class LocalCoordination implements AutoCloseable {
    * ZooKeeper server.
    *
    * @param migration the import; null for none
-   * @throws IOException also if the import fails: see {@link Migration#run}
+   * @throws IOException also if the import fails
    */
+  @SuppressWarnings("exports") // only our tests import through it
   public static LocalCoordination start(
       InetSocketAddress address,
       @Nullable Path store,

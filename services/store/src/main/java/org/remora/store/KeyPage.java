@@ -9,6 +9,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.store.machine.StoreCommand;
 
 /**
  * One page of the keys that have a prefix. It shows the store at one moment; the next page shows a
@@ -26,14 +27,15 @@ public record KeyPage(List<String> keys, boolean more) {
     keys = List.copyOf(keys);
   }
 
-  Value encode() {
+  /** The bytes that {@link #decode} reads. */
+  public Value encode() {
     ValueWriter writer = new ValueWriter().putByte(more ? 1 : 0);
     keys.forEach(key -> writer.putValue(Value.of(key)));
     return writer.toValue();
   }
 
   /**
-   * Decodes the store's answer to a {@link KeyListing}.
+   * Decodes the store's answer to a query for keys.
    *
    * @throws MalformedValueException if the bytes are no page
    */

@@ -18,6 +18,8 @@ import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.socket.ClientIdentity.Role;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 
 /** The routes that {@link StoreServer} adds to the admin port. No handler blocks. */
 final class KeyRoutes {

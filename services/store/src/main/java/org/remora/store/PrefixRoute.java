@@ -12,6 +12,8 @@ import org.remora.log.Log;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
+import org.remora.store.machine.KeyListing;
+import org.remora.store.machine.StoreCommand;
 
 /**
  * The route {@code /keys}, which lists or deletes one page of a prefix. A deletion appends an

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminClient.Answer;
 import org.remora.admin.AdminException;
+import org.remora.store.machine.KeyListing;
 
 /**
  * A client of the replicated key-value store, whose servers are started with the command {@code

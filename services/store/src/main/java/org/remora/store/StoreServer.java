@@ -12,6 +12,7 @@ import org.remora.crash.log.Replica;
 import org.remora.group.Member;
 import org.remora.log.Log;
 import org.remora.memory.Value;
+import org.remora.store.machine.KeyValueStore;
 
 /**
  * The HTTP server through which a replica serves the key-value store to clients. It is an {@link

@@ -3,10 +3,9 @@
  * replicated log. It is meant to be copied. Take these files, as far as you need them:
  *
  * <ol>
- *   <li>The state machine: {@link org.remora.store.KeyValueStore}, with its commands {@link
- *       org.remora.store.StoreCommand} and {@link org.remora.store.RestoreCommand}, and the query
- *       {@link org.remora.store.KeyListing} for a {@link org.remora.store.KeyPage}. These suffice
- *       to embed the store. Replace them for a service of your own.
+ *   <li>The state machine, in the package {@code machine}: {@code KeyValueStore}, with its commands
+ *       {@code StoreCommand} and {@code RestoreCommand}, and the query {@code KeyListing} for a
+ *       {@link org.remora.store.KeyPage}. Replace them for a service of your own.
  *   <li>The HTTP server of a replica: {@link org.remora.store.StoreServer}, {@code KeyRoutes} and
  *       {@code PrefixRoute}. They add the routes for keys to the {@link
  *       org.remora.admin.AdminServer}.
@@ -14,8 +13,8 @@
  *       org.remora.admin.AdminClient}.
  * </ol>
  *
- * <p>Nothing here uses the two subpackages. Copy {@code backup} only to restore a store from a
- * backup, and {@code byzantine} only to run it on the Byzantine log.
+ * <p>Nothing here uses the other two subpackages. Copy {@code backup} only to restore a store from
+ * a backup, and {@code byzantine} only to run it on the Byzantine log.
  *
  * <p>A replica of the store in a program of your own:
  *

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
+import org.remora.store.machine.KeyListing;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 import org.remora.tests.support.Seeds;
 
 class KeyListingTest {

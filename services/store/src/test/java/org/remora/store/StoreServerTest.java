@@ -33,6 +33,7 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 import org.remora.store.backup.Restoration;
+import org.remora.store.machine.StoreCommand;
 
 class StoreServerTest {
   private static final LogSettings LOG = LogSettings.of(1).withEntryBytes(4096);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.campaign.internal.Damage;
-import org.remora.group.StoreReport;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.files.JournalNote;
 import org.remora.sim.disk.SimDisk.Operation;
 import org.remora.socket.Durability.Policy;

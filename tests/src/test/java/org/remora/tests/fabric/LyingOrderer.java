@@ -30,7 +30,7 @@ import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.ordering.Orderer;
 import org.remora.ordering.chain.Commands;
-import org.remora.store.KeyValueStore;
+import org.remora.store.machine.KeyValueStore;
 
 /**
  * An orderer that lies, in place of a correct one. It hosts its memory, which does not lie, and

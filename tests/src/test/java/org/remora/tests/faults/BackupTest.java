@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
-import org.remora.store.backup.StoreBackup;
+import org.remora.store.machine.StoreBackup;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.Slow;

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.remora.group.StoreReport;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.Value;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;

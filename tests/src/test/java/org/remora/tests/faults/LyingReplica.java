@@ -10,9 +10,9 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.memory.Node;
-import org.remora.store.KeyValueStore;
 import org.remora.store.StoreSecurity;
-import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyValueStore;
 
 /**
  * A process that holds the keys of a replica of a Byzantine store, and lies until its input ends.

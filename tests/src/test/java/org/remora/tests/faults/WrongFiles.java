@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.remora.group.Group;
 import org.remora.group.Member;
-import org.remora.group.StoreReport;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.Value;
 import org.remora.memory.files.JournalNote;
-import org.remora.store.KeyValueStore;
-import org.remora.store.StoreCommand;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 import org.remora.tests.support.Processes;
 
 /**

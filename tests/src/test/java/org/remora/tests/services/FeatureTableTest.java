@@ -39,7 +39,7 @@ import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Request;
 import org.remora.coordination.CoordinationSettings;
-import org.remora.coordination.Migration;
+import org.remora.coordination.migrate.Migration;
 import org.remora.crash.log.ClientSessions;
 import org.remora.group.Client;
 import org.remora.group.DecisionTable;

@@ -40,8 +40,8 @@ import org.remora.group.ServiceAccess;
 import org.remora.memory.Value;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
-import org.remora.store.StoreCommand;
 import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.store.machine.StoreCommand;
 import org.remora.tests.upgrade.ZooClient;
 
 /** One kind of service in a group of this JVM, as a store of boxes by their keys. */

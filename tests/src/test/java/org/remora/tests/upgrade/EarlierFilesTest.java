@@ -37,9 +37,9 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
-import org.remora.store.KeyValueStore;
-import org.remora.store.StoreCommand;
 import org.remora.store.backup.Restoration;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 
 /** Today's code reads single files of earlier releases, and continues with them. */
 class EarlierFilesTest {

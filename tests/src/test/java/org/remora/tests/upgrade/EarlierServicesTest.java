@@ -28,7 +28,7 @@ import org.remora.group.Divergence;
 import org.remora.group.Group;
 import org.remora.group.Service;
 import org.remora.group.StateLimit;
-import org.remora.group.StoreReport;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.disk.StateFile;
 import org.remora.socket.Endpoint;
 import org.remora.tests.fabric.DemoChannel;

@@ -23,7 +23,7 @@ import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
-import org.remora.store.KeyValueStore;
+import org.remora.store.machine.KeyValueStore;
 
 /** Finds and unpacks the recorded files. The README among them describes each. */
 public final class Records {

@@ -13,7 +13,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.MemberStarter;
 import org.remora.group.OfflineBackup;
-import org.remora.group.StoreReport;
+import org.remora.group.config.StoreReport;
 import org.remora.memory.Value;
 
 /**

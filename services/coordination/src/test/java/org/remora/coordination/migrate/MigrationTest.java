@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.CoordinationState;
 import org.remora.coordination.LocalCoordination;
-import org.remora.coordination.Migration;
 import org.remora.coordination.state.Batch;
 import org.remora.coordination.state.Command;
 import org.remora.coordination.state.Fragment;

@@ -22,9 +22,10 @@ import org.remora.log.Log;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.StateFile;
-import org.remora.store.KeyValueStore;
-import org.remora.store.RestoreCommand;
 import org.remora.store.StoreServer;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.RestoreCommand;
+import org.remora.store.machine.StoreBackup;
 
 /**
  * Restores a backup into the empty store of a new group of replicas. One replica reads the backup

@@ -1,7 +1,4 @@
-/**
- * Reads backups of the key-value store, and restores a new store from one. The store works without
- * this package.
- */
+/** Restores a new key-value store from a backup. The store works without this package. */
 @NullMarked
 package org.remora.store.backup;
 

@@ -18,14 +18,15 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.platform.Platform;
-import org.remora.store.KeyListing;
 import org.remora.store.KeyPage;
 import org.remora.store.KeyValueClient;
-import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
-import org.remora.store.StoreCommand;
 import org.remora.store.StoreSecurity;
 import org.remora.store.backup.Restoration;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyListing;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 
 /**
  * A client of the key-value store on the Byzantine log. It asks all replicas, and believes an
@@ -110,6 +111,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    * @param replica the number of the replica, from 1
    * @throws StoreClient.NoAnswerException if that replica gives no valid answer
    */
+  @SuppressWarnings("exports") // for our tests, which compare the replicas
   public KeyValueStore.Summary summary(int replica)
       throws StoreClient.NoAnswerException, InterruptedException {
     return await(() ->

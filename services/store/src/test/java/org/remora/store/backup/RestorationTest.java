@@ -25,9 +25,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.disk.StateFile;
 import org.remora.socket.LocalMachine;
-import org.remora.store.KeyValueStore;
-import org.remora.store.StoreCommand;
 import org.remora.store.StoreServer;
+import org.remora.store.machine.KeyValueStore;
+import org.remora.store.machine.StoreCommand;
 
 class RestorationTest {
   private static final LogSettings LOG = LogSettings.of(1).withEntryBytes(4096);

@@ -31,9 +31,10 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
 import org.remora.store.KeyPage;
-import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyValueStore;
 import org.remora.tests.support.Integration;
 
 /** Prefixes on the Byzantine log, while the replicas' answers differ. */

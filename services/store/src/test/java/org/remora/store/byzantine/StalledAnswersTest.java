@@ -27,8 +27,9 @@ import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.memory.Signer;
 import org.remora.socket.LocalMachine;
-import org.remora.store.KeyValueStore;
 import org.remora.store.StoreSecurity;
+import org.remora.store.byzantine.server.ByzantineStoreServer;
+import org.remora.store.machine.KeyValueStore;
 import org.remora.tests.support.Integration;
 
 /** A replica that never finishes its answers costs a client a bounded number of connections. */

@@ -1,4 +1,4 @@
-package org.remora.group;
+package org.remora.group.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.group.Divergence;
 import org.remora.memory.Archive;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
@@ -137,7 +138,8 @@ public record StoreReport(
     }
   }
 
-  static boolean hasBlocks(Path directory) {
+  /** Whether a directory holds the blocks of an orderer. */
+  public static boolean hasBlocks(Path directory) {
     return Files.exists(directory.resolve("ledgers.lock"));
   }
 
@@ -201,7 +203,8 @@ public record StoreReport(
     }
   }
 
-  static void read(StoreCheck check, Archive.Recovery recovery) {
+  /** As {@link StoreCheck#read}, with an unchecked exception. */
+  public static void read(StoreCheck check, Archive.Recovery recovery) {
     try {
       check.read(recovery);
     } catch (IOException e) {

@@ -1,11 +1,10 @@
-package org.remora.coordination;
+package org.remora.coordination.migrate;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.remora.coordination.migrate.DataDirectory;
-import org.remora.coordination.migrate.SnapshotWriter;
+import org.remora.coordination.CoordinationState;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.tree.Node;
 import org.remora.coordination.tree.Tree;

@@ -1,4 +1,4 @@
-package org.remora.store.backup;
+package org.remora.store.machine;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,7 +8,6 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.StateFile;
-import org.remora.store.KeyValueStore;
 
 /**
  * Reads and checks a backup file of the whole key-value store, as written by {@code remora client
@@ -77,7 +76,7 @@ public final class StoreBackup {
   }
 
   /** The encoded size of a key and its value. */
-  static int bytes(Map.Entry<String, Value> entry) {
+  public static int bytes(Map.Entry<String, Value> entry) {
     return ValueWriter.sizeOf(Value.of(entry.getKey())) + ValueWriter.sizeOf(entry.getValue());
   }
 
@@ -87,7 +86,7 @@ public final class StoreBackup {
   }
 
   /** Identifies the backup. */
-  Value id() {
+  public Value id() {
     return new ValueWriter()
         .putLong(file.number())
         .putLong(file.bytes())

@@ -1,4 +1,4 @@
-package org.remora.store;
+package org.remora.store.machine;
 
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -68,7 +68,12 @@ public record StoreCommand(boolean conditional, String key, Value expected, Valu
     return command;
   }
 
-  static String text(Value value) {
+  /**
+   * Decodes a key.
+   *
+   * @throws MalformedValueException if it is not valid UTF-8
+   */
+  public static String text(Value value) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(value.asBuffer()).toString();
     } catch (CharacterCodingException e) {

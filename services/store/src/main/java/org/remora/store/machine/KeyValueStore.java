@@ -1,4 +1,4 @@
-package org.remora.store;
+package org.remora.store.machine;
 
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -15,6 +15,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.store.KeyPage;
 
 /**
  * The state machine of the replicated key-value store: a sorted map from strings to bytes. A

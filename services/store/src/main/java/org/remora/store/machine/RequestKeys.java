@@ -1,4 +1,4 @@
-package org.remora.store;
+package org.remora.store.machine;
 
 import org.remora.group.config.SignedRights;
 import org.remora.memory.MalformedValueException;

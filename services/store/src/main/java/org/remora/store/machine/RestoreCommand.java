@@ -1,4 +1,4 @@
-package org.remora.store;
+package org.remora.store.machine;
 
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;

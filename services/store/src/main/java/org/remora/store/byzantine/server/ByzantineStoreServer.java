@@ -1,4 +1,4 @@
-package org.remora.store.byzantine;
+package org.remora.store.byzantine.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -17,8 +17,9 @@ import org.remora.log.Log;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
-import org.remora.store.KeyValueStore;
 import org.remora.store.StoreSecurity;
+import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.store.machine.KeyValueStore;
 
 /**
  * The HTTP server through which a replica of the Byzantine log serves {@link
@@ -27,7 +28,7 @@ import org.remora.store.StoreSecurity;
  *
  * <pre>
  * POST /requests  takes a signed request; returns 200 with this replica's answer
- * GET  /summary   returns 200 with this replica's {@link org.remora.store.KeyValueStore.Summary}
+ * GET  /summary   returns 200 with this replica's {@link KeyValueStore.Summary}
  * GET  /successions/…  the ends of earlier logs; only at a {@link Member}
  * </pre>
  *
@@ -35,8 +36,8 @@ import org.remora.store.StoreSecurity;
  * again.
  */
 public final class ByzantineStoreServer implements AutoCloseable {
-
-  static final String SUMMARY_PATH = "/summary";
+  /** The path of a replica's summary. */
+  public static final String SUMMARY_PATH = "/summary";
 
   private final InetSocketAddress address;
   private final Runnable stop;

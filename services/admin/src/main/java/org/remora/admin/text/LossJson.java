@@ -1,9 +1,9 @@
-package org.remora.admin;
+package org.remora.admin.text;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import org.remora.admin.text.JsonText;
+import org.remora.admin.AdminClient;
 import org.remora.crash.log.LossReport;
 import tools.jackson.core.JsonGenerator;
 
@@ -14,7 +14,8 @@ import tools.jackson.core.JsonGenerator;
 public final class LossJson {
   private LossJson() {}
 
-  static String of(LossReport report) {
+  /** The report as a whole object. */
+  public static String of(LossReport report) {
     return JsonText.object(json -> write(report, json));
   }
 

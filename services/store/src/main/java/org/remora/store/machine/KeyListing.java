@@ -1,4 +1,4 @@
-package org.remora.store;
+package org.remora.store.machine;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -9,6 +9,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.store.KeyPage;
 
 /**
  * A query of a {@link KeyValueStore} for a {@link KeyPage}. Its cost follows the page, not the
@@ -75,7 +76,8 @@ public record KeyListing(String prefix, @Nullable String after, int limit, int b
     return new KeyListing(prefix, after, sizes >>> Short.SIZE, sizes & BYTES_MAX);
   }
 
-  KeyPage pageOf(NavigableMap<String, Value> values) {
+  /** The answer of a store that has these values. */
+  public KeyPage pageOf(NavigableMap<String, Value> values) {
     List<String> keys = new ArrayList<>();
     long bytes = 1;
     for (String key = after == null ? values.ceilingKey(prefix) : values.higherKey(after);

@@ -1,4 +1,4 @@
-package org.remora.coordination;
+package org.remora.coordination.migrate;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.remora.coordination.migrate.DataDirectory;
-import org.remora.coordination.migrate.Replay;
+import org.remora.coordination.CoordinationServer;
+import org.remora.coordination.CoordinationSettings;
+import org.remora.coordination.CoordinationState;
 import org.remora.coordination.state.Batch;
 import org.remora.coordination.state.Command;
 import org.remora.coordination.state.Fragment;
@@ -196,7 +197,7 @@ public final class Migration {
   }
 
   /** Why clients are not served while {@link #run} runs. */
-  String purpose() {
+  public String purpose() {
     return switch (role) {
       case IMPORTS -> "waiting for the import of ZooKeeper's data";
       case RESTORES -> "waiting for the import of a backup";

@@ -1,4 +1,4 @@
-package org.remora.store;
+package org.remora.store.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
