@@ -7,6 +7,20 @@ module org.remora.memory {
   exports org.remora.memory.instances to
       org.remora.byzantine,
       org.remora.crash;
+  exports org.remora.memory.internal to
+      org.remora.admin,
+      org.remora.apps,
+      org.remora.byzantine,
+      org.remora.checking,
+      org.remora.crash,
+      org.remora.group,
+      org.remora.log,
+      org.remora.runtime,
+      org.remora.sim,
+      org.remora.socket,
+      org.remora.subjects,
+      org.remora.testing,
+      org.remora.verbs;
   exports org.remora.memory.metrics to
       org.remora.admin,
       org.remora.apps,
@@ -19,5 +33,12 @@ module org.remora.memory {
       org.remora.runtime,
       org.remora.socket,
       org.remora.store,
+      org.remora.subjects,
+      org.remora.verbs;
+  exports org.remora.memory.registers to
+      org.remora.byzantine,
+      org.remora.checking,
+      org.remora.crash,
+      org.remora.sim,
       org.remora.verbs;
 }

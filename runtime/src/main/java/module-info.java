@@ -12,8 +12,8 @@ module org.remora.runtime {
       org.remora.admin,
       org.remora.apps,
       org.remora.byzantine,
-      org.remora.group,
       org.remora.coordination,
+      org.remora.group,
       org.remora.ordering,
       org.remora.socket,
       org.remora.verbs;

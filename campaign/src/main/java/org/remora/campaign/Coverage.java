@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.Liar;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 
 /** Counts what the runs have reached: situations, and each pair of features. */
 final class Coverage {

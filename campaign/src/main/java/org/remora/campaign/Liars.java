@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.remora.byzantine.log.Liar;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 
 /** The steps in which a machine of a Byzantine group lies. */
 final class Liars {

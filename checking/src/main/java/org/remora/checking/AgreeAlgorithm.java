@@ -25,11 +25,11 @@ import org.remora.crash.Neighbourhoods;
 import org.remora.crash.Omega;
 import org.remora.crash.adversary.Liar;
 import org.remora.memory.Machine;
-import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Names;
 import org.remora.testing.Input;
 import org.remora.testing.Plan;
 

@@ -11,9 +11,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.remora.byzantine.Report;
 import org.remora.memory.Costs;
-import org.remora.memory.Names;
 import org.remora.memory.Value;
-import org.remora.testing.Decisions;
+import org.remora.memory.internal.Names;
+import org.remora.testing.run.Decisions;
 
 /**
  * The result of one run of consensus.

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.program.ByzantineLogProgram;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.sim.TraceEvent;
 import org.remora.testing.Counterexample;
 import org.remora.testing.Plan;

@@ -18,11 +18,11 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SimulationException;
-import org.remora.testing.Decisions;
 import org.remora.testing.Input;
 import org.remora.testing.Plan;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
+import org.remora.testing.run.Decisions;
 
 /**
  * The result of one simulated run of one of Remora's algorithms. It includes the properties that

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.tests.support.Search;
 
 /** Bounds the shares of excused runs, so that no change widens an excuse unnoticed. */

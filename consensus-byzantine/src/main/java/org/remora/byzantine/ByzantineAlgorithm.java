@@ -6,12 +6,12 @@ import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.Machine;
-import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.instances.JoinedInstances;
+import org.remora.memory.internal.Names;
 
 /**
  * The algorithms for Byzantine faults, with the regions that each needs and the methods to run it.

@@ -6,13 +6,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.memory.Clock;
-import org.remora.memory.Lane;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
+import org.remora.memory.registers.Quorum;
 
 /**
  * Polls the registers of one region at a majority of memories. Each memory has at most one request

@@ -13,12 +13,12 @@ import org.remora.byzantine.common.Context;
 import org.remora.byzantine.paxos.LocalEvent;
 import org.remora.crash.Omega;
 import org.remora.crash.internal.Instances;
-import org.remora.memory.Calls;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
+import org.remora.memory.registers.Quorum;
 
 /**
  * The base class of the Byzantine agreement algorithms. One object runs an algorithm at one

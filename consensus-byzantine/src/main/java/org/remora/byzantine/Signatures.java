@@ -3,11 +3,11 @@ package org.remora.byzantine;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.byzantine.common.ByzantineRules;
-import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.internal.Forgettable;
 
 /**
  * Signs {@link Statement}s for one process in one consensus instance, and verifies the signatures

@@ -12,10 +12,10 @@ import org.remora.crash.paxos.ProtectedMemoryPaxos;
 import org.remora.crash.paxos.SingleDecree;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Machine;
-import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.instances.JoinedInstances;
+import org.remora.memory.internal.Names;
 
 /**
  * The consensus algorithms for crash faults, with their requirements and the methods that install
@@ -56,8 +56,8 @@ import org.remora.memory.instances.JoinedInstances;
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
  * started afterwards cannot detect the loss, and must not join a consensus instance that used the
- * memory. If the memory's host has an {@link org.remora.memory.disk.IncarnationFile}, the host
- * refuses to start a memory that has lost its contents.
+ * memory. If the memory's host keeps its incarnation in a file, the host refuses to start a memory
+ * that has lost its contents.
  */
 public enum CrashAlgorithm {
   /** Paxos over messages: n ≥ 2·f_P + 1. */

@@ -4,11 +4,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import org.remora.memory.Lane;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
 
 /**
  * Writes the heartbeats of a {@link HeartbeatOmega} to the memories, and reads those of the others.

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.remora.memory.Quorum;
+import org.remora.memory.registers.Quorum;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 

@@ -17,9 +17,9 @@ import org.remora.group.decisions.CallQueue;
 import org.remora.group.decisions.ExitBarrier;
 import org.remora.log.Origin;
 import org.remora.log.internal.MemberName;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LoopFuture;
 import org.slf4j.LoggerFactory;
 
 /**

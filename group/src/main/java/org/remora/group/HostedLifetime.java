@@ -19,7 +19,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.config.Replacement;
 import org.remora.group.spi.HostProvider;
 import org.remora.log.internal.LogEnd;
-import org.remora.memory.LoopFuture;
+import org.remora.memory.internal.LoopFuture;
 import org.remora.memory.platform.Platform;
 
 /** A member that a host runs, with its admin port. */

@@ -16,9 +16,9 @@ import org.remora.crash.log.ReplicaMetrics;
 import org.remora.group.service.ServiceDriver;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.disk.StateFile;
+import org.remora.memory.internal.LoopFuture;
 import org.remora.memory.metrics.DiskMetrics;
 
 /**

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * memory, not even one that was in flight.
  *
  * <p>Concurrent operations take effect in any order, even two of the same process. To enforce an
- * order, wait for the completion of one operation before you submit the next. The class {@link
+ * order, wait for the completion of one operation before you submit the next. The class {@code
  * Lane} helps with that.
  *
  * <p>The methods throw {@link IllegalArgumentException} or {@link IndexOutOfBoundsException} for a

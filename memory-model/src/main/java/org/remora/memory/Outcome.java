@@ -10,7 +10,7 @@ public enum Outcome {
   /**
    * The permission, or for a change of permission the policy, forbade it; nothing changed. There is
    * one exception: on a memory with torn writes, a write that is refused midway leaves its register
-   * torn ({@link FramedMemory}).
+   * torn ({@code FramedMemory}).
    */
   NAK,
   /**

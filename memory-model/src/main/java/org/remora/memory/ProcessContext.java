@@ -105,7 +105,7 @@ public interface ProcessContext {
 
   /**
    * Runs the simulated group of this process until a condition holds, for {@code nanosMax}
-   * simulated nanoseconds at most. {@link LoopFuture} calls it in place of blocking.
+   * simulated nanoseconds at most. {@code LoopFuture} calls it in place of blocking.
    *
    * @return false, without any effect, if the process is no member of a simulated group
    */
@@ -115,7 +115,7 @@ public interface ProcessContext {
 
   /**
    * Does the work of this process on the calling thread until a condition holds, if the process is
-   * tuned for that. It may return at any time before, and by default does so at once. {@link
+   * tuned for that. It may return at any time before, and by default does so at once. {@code
    * LoopFuture} calls it before it blocks, and never on the event loop.
    */
   default void pollUntil(BooleanSupplier condition, long nanosMax) {}

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.registers.Quorum;
 
 /**
  * Write-once registers that are replicated on a majority of the memories [ABGMZ19, section 4.1].

@@ -19,13 +19,10 @@
  *       LegalChange}, {@code ProcessSet}, {@code RegionConflictException}.
  *   <li>Bytes: {@code Value}, {@code ValueWriter}, {@code ValueReader}, {@code
  *       MalformedValueException}.
- *   <li>Building blocks of algorithms: {@code Quorum}, {@code Lane}, {@code OwnSlot}, {@code
- *       WriteOnceRegisters}, {@code AtomicRegister}.
+ *   <li>A building block of algorithms: {@code WriteOnceRegisters}.
  *   <li>Running a group: {@code Machine}, {@code RunningMachine}, {@code Node}, {@code Host},
- *       {@code Calls}, {@code Costs}.
- *   <li>For backends and tools: {@code RegionTable}, {@code FramedMemory}, {@code Frame}, {@code
- *       ForwardingMemory}, {@code ForwardingProcess}, {@code CostCounter}, {@code Forgettable},
- *       {@code Names}.
+ *       {@code Costs}.
+ *   <li>For backends and tools: {@code RegionTable}, {@code ForwardingProcess}.
  * </ul>
  */
 @NullMarked

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.remora.memory.Names;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.internal.Names;
 
 /** Converts the simulator's faults to and from their text form. */
 final class FaultText {

@@ -6,11 +6,11 @@ import java.security.MessageDigest;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.remote.CostCounter;
 
 /**
  * Signs messages in a simulation, with a keyed hash as the signature. Only the simulator holds the

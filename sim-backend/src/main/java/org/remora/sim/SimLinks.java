@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Links;
 import org.remora.memory.Value;
 import org.remora.sim.Fault.UnreliableLinks;
+import org.remora.sim.diagram.TraceWriter;
 
 /** Sends and receives the messages of one simulated process on one channel. */
 final class SimLinks implements Links {
@@ -119,7 +120,7 @@ final class SimLinks implements Links {
     long id = world.nextId();
     String text = "";
     if (world.traces()) {
-      text = TraceEvent.written(value, notation);
+      text = TraceWriter.written(value, notation);
       world.trace(TraceEvent.Kind.SEND, process.self(), to, id, text, "");
     }
     return new Message(process.self(), process.run, heardOf(to), channel, id, value, text);

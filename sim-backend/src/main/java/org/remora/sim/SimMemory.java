@@ -10,6 +10,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.sim.diagram.RunPage;
 
 /**
  * A simulated memory. When the memory restarts and loses its contents, a new object of this class
@@ -64,13 +65,13 @@ final class SimMemory {
   void define(Region region) {
     table.define(region);
     regions.add(region);
-    onPage(registers -> registers.define(number, region));
+    onPage(page -> page.define(number, region));
   }
 
   /** No event of a trace has the regions, or the contents after a restart. */
-  private void onPage(Consumer<RegisterChanges> change) {
+  private void onPage(Consumer<RunPage> change) {
     if (world.settings.trace instanceof RunPage page) {
-      change.accept(page.registers);
+      change.accept(page);
     }
   }
 
@@ -134,7 +135,7 @@ final class SimMemory {
       reborn.effectsLeft = effectsLeft;
     }
     next = reborn;
-    onPage(registers -> registers.replace(number, reborn.table));
+    onPage(page -> page.replace(number, reborn.table));
   }
 
   /** Notes a write that has taken effect. */
@@ -154,7 +155,7 @@ final class SimMemory {
   @Nullable SimProcess restore(Copy copy) {
     table = copyOf(copy.table);
     restarts++;
-    onPage(registers -> registers.replace(number, table));
+    onPage(page -> page.replace(number, table));
     return writes == copy.writes ? null : lastWriter;
   }
 

@@ -12,6 +12,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.sim.diagram.TraceWriter;
 
 /** The client through which a simulated process accesses one simulated memory. */
 final class SimMemoryClient implements Memory {
@@ -296,7 +297,7 @@ final class SimMemoryClient implements Memory {
 
     @Override
     String result() {
-      return acked() ? TraceEvent.written(value, region.notation()) : "";
+      return acked() ? TraceWriter.written(value, region.notation()) : "";
     }
   }
 
@@ -339,7 +340,7 @@ final class SimMemoryClient implements Memory {
     @Override
     String result() {
       return acked()
-          ? values.stream().map(v -> TraceEvent.written(v, region.notation())).toList().toString()
+          ? values.stream().map(v -> TraceWriter.written(v, region.notation())).toList().toString()
           : "";
     }
   }
@@ -381,7 +382,7 @@ final class SimMemoryClient implements Memory {
 
     @Override
     String text() {
-      return "write " + register(register) + " = " + TraceEvent.written(value, region.notation());
+      return "write " + register(register) + " = " + TraceWriter.written(value, region.notation());
     }
   }
 

@@ -9,15 +9,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
-import org.remora.memory.FramedMemory;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.registers.FramedMemory;
+import org.remora.memory.remote.CostCounter;
 import org.remora.memory.remote.OperationGate;
 
 /**

@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
-import org.remora.memory.FramedMemory;
 import org.remora.memory.Machine;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
+import org.remora.memory.registers.FramedMemory;
 
 /**
  * A deterministic simulation of processes, memories and links in virtual time. A message crosses

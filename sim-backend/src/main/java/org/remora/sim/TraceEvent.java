@@ -1,8 +1,5 @@
 package org.remora.sim;
 
-import java.util.function.Function;
-import org.remora.memory.Value;
-
 /**
  * An event of a simulated world.
  *
@@ -37,18 +34,5 @@ public record TraceEvent(
     MEMORY_CRASH,
     /** The test or tool that runs the world marked a moment, such as a decision. */
     MARK
-  }
-
-  /**
-   * Formats a value in the given notation. Falls back to the value's own text where the notation
-   * fails.
-   */
-  static String written(Value value, Function<Value, String> notation) {
-    try {
-      return notation.apply(value);
-    } catch (RuntimeException garbage) {
-      // The value may be torn or come from a Byzantine process. Tracing must not change the run.
-      return value.toString();
-    }
   }
 }

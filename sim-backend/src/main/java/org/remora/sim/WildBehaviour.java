@@ -5,12 +5,12 @@ import java.util.List;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
 import org.remora.memory.Memory;
-import org.remora.memory.Names;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Names;
 
 /**
  * Behaviours of a Byzantine process that does not know the algorithm under test. The process may

@@ -8,8 +8,8 @@
  *
  * <p>Start with {@code SimWorld}, then read {@code Schedule}, which selects the next event. A
  * {@code SimProcess} reaches others through {@code SimLinks} and {@code SimMemoryClient}. {@code
- * Fault}, {@code Latency} and {@code WildBehaviour} disturb a run. {@code TraceWriter} and {@code
- * SpaceTimeDiagram} show it.
+ * Fault}, {@code Latency} and {@code WildBehaviour} disturb a run. The subpackage {@code diagram}
+ * shows it.
  */
 @NullMarked
 package org.remora.sim;

@@ -8,12 +8,12 @@ import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Quorum;
 
 /** Small sample programs that produce typical traces for the tests. */
-final class Scenes {
+public final class Scenes {
   private Scenes() {}
 
   /** The region that the proposers of a world share. */
@@ -106,7 +106,7 @@ final class Scenes {
   }
 
   /** The trace of a world in which a program runs to the end. */
-  static List<TraceEvent> trace(SimWorld.Settings settings, Consumer<SimWorld> program) {
+  public static List<TraceEvent> trace(SimWorld.Settings settings, Consumer<SimWorld> program) {
     List<TraceEvent> trace = new ArrayList<>();
     SimWorld world = settings.trace(trace::add).build();
     world.defineEverywhere(slots(world.processes()));
@@ -116,7 +116,7 @@ final class Scenes {
   }
 
   /** The first proposer alone: decides after 2 delays. */
-  static List<TraceEvent> common() {
+  public static List<TraceEvent> common() {
     return trace(
         SimWorld.of(2, 3),
         world -> {
@@ -126,7 +126,7 @@ final class Scenes {
   }
 
   /** A rival takes the permission while writes of the first proposer are in flight. */
-  static List<TraceEvent> contention(SimWorld.Settings settings) {
+  public static List<TraceEvent> contention(SimWorld.Settings settings) {
     return trace(
         settings,
         world -> {
@@ -137,7 +137,7 @@ final class Scenes {
   }
 
   /** A memory and a process crash. */
-  static List<TraceEvent> crashes() {
+  public static List<TraceEvent> crashes() {
     return trace(
         SimWorld.of(3, 3)
             .faults(List.of(new Fault.MemoryCrash(3, 1_500), new Fault.ProcessCrash(1, 2_500))),
@@ -150,7 +150,7 @@ final class Scenes {
   }
 
   /** Every process sends to all, and to all again once it has heard from a majority. */
-  static List<TraceEvent> allToAll(SimWorld.Settings settings) {
+  public static List<TraceEvent> allToAll(SimWorld.Settings settings) {
     return trace(
         settings,
         world -> {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.files.MemoryStore;
 import org.remora.socket.host.JournalStore;
 
 /**
@@ -51,6 +51,7 @@ public record Durability(Path file, Policy policy) {
    * @throws IOException if the file is in use, foreign, damaged, or cannot be read or created. The
    *     message says which
    */
+  @SuppressWarnings("exports") // only the group calls it
   public MemoryStore open(int memory, boolean replacesDamaged, @Nullable Integer group)
       throws IOException {
     return new JournalStore(this, memory, replacesDamaged, group);

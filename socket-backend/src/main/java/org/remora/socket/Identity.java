@@ -52,7 +52,7 @@ public record Identity(Kind kind, int number) {
   }
 
   /** The identity that a {@link #uri} names; null if it names none. Any input is safe. */
-  static @Nullable Identity ofUri(String uri) {
+  public static @Nullable Identity ofUri(String uri) {
     for (Kind kind : Kind.values()) {
       String prefix = new Identity(kind, 1).uri().replace("1", "");
       if (uri.startsWith(prefix)) {

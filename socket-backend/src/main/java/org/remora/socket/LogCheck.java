@@ -1,7 +1,7 @@
 package org.remora.socket;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.LogIdentity;
+import org.remora.memory.internal.LogIdentity;
 import org.remora.socket.wire.ClientHandshake;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

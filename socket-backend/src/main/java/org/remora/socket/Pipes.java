@@ -5,6 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 import org.remora.socket.tls.Certificates;
+import org.remora.socket.tls.Pipe;
+import org.remora.socket.tls.TlsPipe;
 import org.remora.socket.wire.SecuredSocket;
 
 /**

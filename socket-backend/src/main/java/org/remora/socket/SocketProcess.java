@@ -21,12 +21,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Links;
-import org.remora.memory.LogIdentity;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Machine;
 import org.remora.memory.Memory;
 import org.remora.memory.Node;
@@ -36,9 +33,12 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
+import org.remora.memory.internal.LoopFuture;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.CostCounter;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LinkChannels;
@@ -599,6 +599,7 @@ public final class SocketProcess implements Node {
      * The log of the process, shared with its replica; by default connections name none. Members of
      * other logs then refuse the process before it can replace a run, and it refuses them.
      */
+    @SuppressWarnings("exports") // only the group calls it
     public Settings identity(LogIdentity shared) {
       identity = Objects.requireNonNull(shared);
       return this;

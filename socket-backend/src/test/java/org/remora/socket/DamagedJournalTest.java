@@ -19,6 +19,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.files.JournalNote;
+import org.remora.socket.host.JournalCheck;
 import org.remora.socket.journal.Journal;
 import org.remora.socket.wire.Wire;
 import org.remora.tests.support.Integration;

@@ -2,7 +2,7 @@ package org.remora.testing;
 
 import java.util.List;
 import org.remora.memory.Clock;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.sim.Latency;
 
 /**

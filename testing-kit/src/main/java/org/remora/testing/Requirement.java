@@ -7,6 +7,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.testing.run.Decisions;
 import org.remora.testing.run.Sometimes;
 
 /**

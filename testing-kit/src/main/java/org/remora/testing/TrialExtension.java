@@ -6,11 +6,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /** JUnit extension that supplies the {@link Trials} parameter of a {@link TrialTest}. */
-@SuppressWarnings("exports") // users of this class require JUnit
-public final class TrialExtension implements ParameterResolver {
-  /** Called by JUnit. */
-  public TrialExtension() {}
-
+final class TrialExtension implements ParameterResolver {
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     return parameter.getParameter().getType() == Trials.class;

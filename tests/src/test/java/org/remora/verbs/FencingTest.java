@@ -19,7 +19,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.memory.LegalChange;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
@@ -27,6 +26,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
 import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 

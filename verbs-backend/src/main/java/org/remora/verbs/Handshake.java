@@ -45,10 +45,10 @@ import org.remora.memory.remote.Protocol;
  * <p>HELLO and REFUSED begin alike in every {@link Protocol}, so that both ends can name the
  * release of the other. A connection request has room for 56 bytes, which limits the nonce.
  *
- * <p>A process that has a {@link org.remora.memory.LogIdentity} puts {@link HostMessages#LOG}
- * before PROVE, in the same message. The host does the same before its answer. The process's proof
- * covers its identity, and the host's proof covers both. If the host's identity does not admit that
- * of the process, PROVEN is a refusal, and no run was replaced.
+ * <p>A process that has a {@link org.remora.memory.internal.LogIdentity} puts {@link
+ * HostMessages#LOG} before PROVE, in the same message. The host does the same before its answer.
+ * The process's proof covers its identity, and the host's proof covers both. If the host's identity
+ * does not admit that of the process, PROVEN is a refusal, and no run was replaced.
  *
  * <p>A proof is computed over the {@link #transcript}. The transcript holds the protocol's name,
  * which end sends the proof, the HELLO and the CHALLENGE. It also holds the numbers of both queue

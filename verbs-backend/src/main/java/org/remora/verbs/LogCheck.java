@@ -2,7 +2,7 @@ package org.remora.verbs;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.LogIdentity;
+import org.remora.memory.internal.LogIdentity;
 import org.remora.memory.remote.LogThrottle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -12,16 +12,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.FramedMemory;
 import org.remora.memory.Host;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
-import org.remora.memory.disk.IncarnationFile;
-import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
+import org.remora.memory.files.IncarnationFile;
 import org.remora.memory.files.KeptNotes;
+import org.remora.memory.files.MemoryStore;
 import org.remora.memory.metrics.DiskMetrics;
+import org.remora.memory.registers.FramedMemory;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.slf4j.Logger;
@@ -184,8 +184,8 @@ public final class MemoryHost implements Host {
 
     /**
      * The id of the memory's group; by default 0, for none. With an id, the host refuses the
-     * processes of other groups also before it has {@linkplain org.remora.memory.LogIdentity joined
-     * a log}.
+     * processes of other groups also before it has {@linkplain
+     * org.remora.memory.internal.LogIdentity joined a log}.
      */
     public Settings group(int id) {
       group = id;
@@ -204,6 +204,7 @@ public final class MemoryHost implements Host {
      * that finds it earlier. {@code org.remora.socket.Durability.open} provides one. The host
      * closes it, also if {@link #start} fails.
      */
+    @SuppressWarnings("exports") // only the group calls it
     public Settings store(MemoryStore kept) {
       store = Objects.requireNonNull(kept);
       return this;

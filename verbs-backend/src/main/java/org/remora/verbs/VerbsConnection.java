@@ -9,9 +9,9 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.Protocol;
 import org.remora.memory.remote.RemoteConnection;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * One connection of a process to a memory's host. Reads and writes are one-sided, on a queue pair
  * of their own; a second queue pair carries the few messages to and from the host. A read during a
  * write can return a mix of old and new bytes. So each value is written with a checksum, as a
- * {@link org.remora.memory.Frame}, and is read again if the checksum is wrong.
+ * {@link org.remora.memory.registers.Frame}, and is read again if the checksum is wrong.
  *
  * <p>When the host's card refuses an access, the queue pair that carries reads and writes breaks.
  * The completion identifies the refused operation. Both ends then replace the queue pair.

@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingProcess;
-import org.remora.memory.LogIdentity;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Machine;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
+import org.remora.memory.internal.LogIdentity;
+import org.remora.memory.internal.LoopFuture;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.NamedAddress;
@@ -346,6 +346,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
      * The log that the connections name; by default they name none. Memories and processes of
      * another log then refuse this process, before it can replace a run there.
      */
+    @SuppressWarnings("exports") // only the group calls it
     public Settings identity(LogIdentity ofProcess) {
       identity = Objects.requireNonNull(ofProcess);
       return this;

@@ -2,10 +2,10 @@ package org.remora.verbs;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Frame;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Frame;
 import org.remora.memory.remote.Operation;
 import org.remora.verbs.access.LocalRegions;
 import org.remora.verbs.access.OperationBuffers;

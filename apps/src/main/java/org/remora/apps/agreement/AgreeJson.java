@@ -18,7 +18,7 @@ import org.remora.checking.Connections;
 import org.remora.checking.Display;
 import org.remora.crash.Neighbourhoods;
 import org.remora.memory.Clock;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import tools.jackson.core.JsonGenerator;
 
 /** Writes the report of {@code remora agree} as one JSON object, on one line. */

@@ -14,8 +14,8 @@ import org.remora.checking.AgreeReport;
 import org.remora.checking.Display;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
-import org.remora.memory.Names;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Names;
 
 /**
  * Formats the report of the {@code remora agree} command as text. The text fits on one screen,

@@ -11,7 +11,7 @@ import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.BroadcastWorld;
 import org.remora.checking.CheapQuorumWorld;
 import org.remora.checking.LinksWorld;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 
 /**
  * Sets up small systems that run the Byzantine fault-tolerant algorithms, so that {@code remora

@@ -6,7 +6,7 @@ import java.util.function.Function;
 import org.remora.checking.Excuses;
 import org.remora.checking.Excuses.Kind;
 import org.remora.checking.Excuses.Share;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import tools.jackson.core.JsonGenerator;
 
 /** Reports the runs of the crash log that {@code remora check} has excused. */

@@ -16,7 +16,7 @@ import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
 import org.remora.crash.log.LogMutation;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.sim.explore.Explorer;
 
 /**

@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
-import org.remora.sim.RunPage;
-import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
+import org.remora.sim.diagram.RunPage;
+import org.remora.sim.diagram.SpaceTimeDiagram;
 
 /** Collects the events of a run for {@code --trace}, as a diagram or a page. */
 final class Picture {

@@ -13,7 +13,7 @@ import org.remora.checking.AgreePlan;
 import org.remora.checking.AgreeReport;
 import org.remora.checking.SimAgreement;
 import org.remora.memory.ProcessSet;
-import org.remora.sim.TraceWriter;
+import org.remora.sim.diagram.TraceWriter;
 import org.remora.testing.Flights;
 
 /** A file for the trace of one run. The end of its name selects the format. */

@@ -23,7 +23,7 @@ import org.remora.bench.Operation;
 import org.remora.bench.Run;
 import org.remora.bench.Step;
 import org.remora.bench.Upkeep;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 
 /** The results of a benchmark: a row for each combination of a measured system and a load. */
 final class BenchResult {

@@ -1,7 +1,7 @@
 package org.remora.apps.common;
 
 import java.util.List;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import picocli.CommandLine.ITypeConverter;
 
 /**

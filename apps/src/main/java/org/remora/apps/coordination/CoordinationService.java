@@ -32,7 +32,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.socket.Endpoint;
 import org.remora.socket.TlsSecurity;
 import org.remora.socket.tls.CredentialWatch;

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.byzantine.log.Liar;
 import org.remora.coordination.CoordinationLiar;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 
 /**
  * The value of {@code --liar}: the lies of a replica that tests a Byzantine group.

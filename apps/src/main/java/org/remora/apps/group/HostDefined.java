@@ -8,9 +8,9 @@ import org.remora.apps.common.ParsingConverter;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.group.config.MemorySettings;
-import org.remora.memory.Names;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Names;
 
 /**
  * Builds the regions that a memory host creates itself when it is started with {@code --define}.

@@ -23,7 +23,7 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Transport;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

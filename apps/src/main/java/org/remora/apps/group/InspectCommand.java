@@ -16,7 +16,7 @@ import org.remora.apps.common.Terminal;
 import org.remora.apps.common.Version;
 import org.remora.group.config.StoreReport;
 import org.remora.group.config.StoreReport.State;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

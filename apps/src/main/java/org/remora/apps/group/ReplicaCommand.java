@@ -13,7 +13,7 @@ import org.remora.byzantine.log.Liar;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;

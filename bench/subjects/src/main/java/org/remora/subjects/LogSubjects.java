@@ -2,7 +2,7 @@ package org.remora.subjects;
 
 import java.util.Map;
 import org.remora.bench.Contender;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 
 /** Provides Remora's replicated log as a system to benchmark, in one variant per transport. */
 public final class LogSubjects {

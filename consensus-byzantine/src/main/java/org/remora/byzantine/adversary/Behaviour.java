@@ -15,13 +15,13 @@ import org.remora.byzantine.Deviation;
 import org.remora.byzantine.Signed;
 import org.remora.byzantine.Statement;
 import org.remora.memory.Coin;
-import org.remora.memory.Names;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.internal.Names;
 
 /**
  * The attacks that a Byzantine process can run in tests. They use knowledge of the protocol's

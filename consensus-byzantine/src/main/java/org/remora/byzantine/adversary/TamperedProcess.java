@@ -1,7 +1,6 @@
 package org.remora.byzantine.adversary;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -9,6 +8,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * Makes a process Byzantine for tests, by tampering with its writes and signatures. The program

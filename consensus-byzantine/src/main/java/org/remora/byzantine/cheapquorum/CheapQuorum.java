@@ -23,14 +23,14 @@ import org.remora.byzantine.common.PollTimer;
 import org.remora.byzantine.common.Readings;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.Clock;
-import org.remora.memory.Lane;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.WriteOnceRegisters;
+import org.remora.memory.registers.Lane;
+import org.remora.memory.registers.Quorum;
 
 /**
  * Cheap Quorum, the fast path of Byzantine agreement [ABGMZ19, section 4.2]. It decides after 2

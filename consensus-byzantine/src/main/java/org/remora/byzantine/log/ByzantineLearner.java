@@ -21,9 +21,9 @@ import org.remora.log.Origin;
 import org.remora.log.internal.Arguments;
 import org.remora.log.internal.BackupListener;
 import org.remora.log.internal.Meters;
-import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
 
 /**
  * A copy of a Byzantine log's state that trusts no single replica. A learner is a client of the log

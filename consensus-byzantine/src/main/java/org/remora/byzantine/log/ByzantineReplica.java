@@ -12,9 +12,9 @@ import org.remora.byzantine.log.request.Failures;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.log.Log;
 import org.remora.log.internal.Arguments;
-import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
 
 /**
  * One replica of a Byzantine log. An application trusts its own replica and no other.

@@ -23,9 +23,9 @@ import org.remora.log.LogStatus.Health;
 import org.remora.log.internal.HealthDetails;
 import org.remora.log.internal.LeadershipEvents;
 import org.remora.memory.Clock;
-import org.remora.memory.Names;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Names;
 
 /**
  * Finds out whether a Byzantine replica could serve a client now, and whether it leads. An idle

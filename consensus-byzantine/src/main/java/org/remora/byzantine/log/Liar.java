@@ -21,9 +21,9 @@ import org.remora.byzantine.log.liars.Twin;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
-import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
 
 /**
  * Behaviours of a Byzantine replica, for tests and benchmarks. Each behaviour runs the code of an

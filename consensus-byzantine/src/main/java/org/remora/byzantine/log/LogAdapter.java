@@ -33,9 +33,9 @@ import org.remora.log.internal.Meters;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.log.internal.Thrown;
 import org.remora.log.internal.WaitingCommands;
-import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
 
 /**
  * A Byzantine replica as a {@link Log}. This class translates the exceptions, holds the commands

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.remora.byzantine.Finding;
 import org.remora.log.SignedRequests;
-import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
 
 /**
  * One replica of a Byzantine log whose entries are ordered by a view-based protocol such as PBFT

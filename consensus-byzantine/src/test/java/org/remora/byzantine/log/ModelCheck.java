@@ -29,7 +29,6 @@ import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.EarlierRuns;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
@@ -37,6 +36,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * Holds the correct replicas to the model that {@code proofs/byzantine_log.py} proves safe. Their

@@ -16,14 +16,14 @@ import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * Checks what correct replicas send and write, over all runs of each process.

@@ -13,9 +13,9 @@ import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Clock;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.registers.OwnSlot;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 

@@ -104,8 +104,7 @@ import org.remora.memory.Value;
  *
  * <p><b>A memory that restarts empty</b> has forgotten its votes, and counts as crashed. A process
  * keeps to the incarnation that it reached first. A process that starts after the loss cannot
- * notice it, so the memory's host must refuse such a start ({@link
- * org.remora.memory.disk.IncarnationFile}).
+ * notice it, so the memory's host must refuse such a start ({@code IncarnationFile}).
  *
  * <p><b>After a restart</b> a process has forgotten its estimate and the value that its id stands
  * for. It no longer votes, counts as crashed in the condition above, and asks the others for the

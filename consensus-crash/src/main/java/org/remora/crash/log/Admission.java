@@ -6,8 +6,8 @@ import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.context.Messenger;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Quorum;
 import org.remora.memory.Run;
+import org.remora.memory.registers.Quorum;
 
 /**
  * Decides when a starting replica may take part in the log. A replica with wrong settings could

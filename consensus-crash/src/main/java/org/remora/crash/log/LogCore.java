@@ -40,10 +40,10 @@ import org.remora.log.internal.ReleaseExchange;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

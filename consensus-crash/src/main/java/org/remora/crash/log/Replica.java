@@ -22,12 +22,12 @@ import org.remora.log.LogStatus;
 import org.remora.log.internal.Arguments;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.ReleaseExchange;
-import org.remora.memory.Calls;
-import org.remora.memory.LogIdentity;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Calls;
+import org.remora.memory.internal.LogIdentity;
+import org.remora.memory.internal.LoopFuture;
 
 /**
  * One process's replica of a log. Its methods may be called from any thread. Futures complete on

@@ -15,10 +15,10 @@ import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
 import org.remora.log.AddressBook;
 import org.remora.memory.Archive;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Region;
+import org.remora.memory.internal.LogIdentity;
+import org.remora.memory.registers.OwnSlot;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,6 +108,7 @@ public final class ReplicaStarter {
    * @param foundedBefore the evidence that the group has had a log, for a warning; empty for none.
    *     With it the replica founds no log before {@link Replica#acceptLoss}
    */
+  @SuppressWarnings("exports") // only the group calls it
   public ReplicaStarter identity(LogIdentity ofProcess, String foundedBefore) {
     identity = Objects.requireNonNull(ofProcess);
     founded = Objects.requireNonNull(foundedBefore);

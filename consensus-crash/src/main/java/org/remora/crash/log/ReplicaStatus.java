@@ -38,8 +38,8 @@ import org.remora.log.LogStatus;
  *     still needs
  * @param emptiedMemories the memories that have lost their contents, and have not yet become
  *     members again
- * @param log the identity of its log, as in {@link org.remora.memory.LogIdentity#text}; empty if it
- *     knows none yet. A log on memories without incarnations has none
+ * @param log the identity of its log, as in {@link org.remora.memory.internal.LogIdentity#text};
+ *     empty if it knows none yet. A log on memories without incarnations has none
  * @param agreedUpTo for each process, starting with process 1, the last entry up to which this
  *     replica has found their histories equal. Empty while it cannot compare, during an upgrade
  */

@@ -10,10 +10,10 @@ import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
 import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
-import org.remora.memory.Lane;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
 
 /**
  * Aligned Paxos [ABGMZ19, section 5.2]: both the n processes and the m memories vote, and are

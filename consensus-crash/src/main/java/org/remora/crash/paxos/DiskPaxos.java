@@ -8,14 +8,14 @@ import org.remora.crash.Instance;
 import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
 import org.remora.crash.internal.Instances;
-import org.remora.memory.Lane;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Outcome;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * Disk Paxos [GL03]: n ≥ f_P + 1 processes, m ≥ 2·f_M + 1 memories with static permissions, and a

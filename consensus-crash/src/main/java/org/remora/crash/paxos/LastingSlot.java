@@ -4,13 +4,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Lane;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * Keeps this process's Paxos state at every memory, so that the values it has accepted survive its

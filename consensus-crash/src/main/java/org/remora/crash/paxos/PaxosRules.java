@@ -4,8 +4,8 @@ import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Mutation;
 import org.remora.crash.internal.RightToVote;
 import org.remora.memory.EarlierRuns;
-import org.remora.memory.Quorum;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Quorum;
 
 /**
  * The safety rules of the Paxos algorithms in {@link CrashAlgorithm}, each with its reason. Each

@@ -8,9 +8,9 @@ import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
 import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
-import org.remora.memory.Lane;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
 
 /**
  * Protected Memory Paxos [ABGMZ19, section 5.1]: n ≥ f_P + 1 processes, m ≥ 2·f_M + 1 memories, and

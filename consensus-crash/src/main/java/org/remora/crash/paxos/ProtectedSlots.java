@@ -5,15 +5,15 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.remora.crash.Instance;
 import org.remora.crash.internal.Instances;
-import org.remora.memory.Lane;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Lane;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * Uses one memory as a Paxos acceptor, as Protected Memory Paxos does [ABGMZ19, algorithm 6]. The

@@ -12,8 +12,8 @@ import org.remora.memory.Clock;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Quorum;
 import org.remora.memory.Run;
+import org.remora.memory.registers.Quorum;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

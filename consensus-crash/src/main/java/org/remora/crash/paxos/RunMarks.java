@@ -3,8 +3,8 @@ package org.remora.crash.paxos;
 import java.util.BitSet;
 import java.util.List;
 import org.remora.crash.Instance;
-import org.remora.memory.Lane;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.registers.Lane;
 
 /**
  * Writes this process's slot at the memories of Aligned Paxos, so that a later run finds this one.

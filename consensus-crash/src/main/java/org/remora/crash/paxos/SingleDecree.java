@@ -11,14 +11,14 @@ import org.remora.crash.Omega;
 import org.remora.crash.internal.Instances;
 import org.remora.crash.internal.Proposals;
 import org.remora.memory.Clock;
-import org.remora.memory.Forgettable;
-import org.remora.memory.Lane;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Forgettable;
+import org.remora.memory.registers.Lane;
+import org.remora.memory.registers.Quorum;
 
 /**
  * The base class of the four Paxos variants. Each variant implements one attempt to decide, which

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.HybridSequence.Entry;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.internal.ForwardingMemory;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Seeds;
 

@@ -18,9 +18,9 @@ import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Messenger;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.memory.Archive;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SlowArchive;
 

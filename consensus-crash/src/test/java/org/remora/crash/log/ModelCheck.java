@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.Promise;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -21,6 +20,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * Holds the replicas to the model that {@code proofs/crash_log.py} proves safe. Their operations

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.testing.Journal;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 

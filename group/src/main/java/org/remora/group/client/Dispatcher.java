@@ -19,10 +19,10 @@ import org.remora.group.config.Starts;
 import org.remora.group.service.Futures;
 import org.remora.group.service.GroupProgram;
 import org.remora.memory.Clock;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.internal.LoopFuture;
 import org.remora.memory.platform.Platform;
 
 /**

@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.IoErrors;
-import org.remora.socket.JournalCheck;
+import org.remora.memory.internal.LogIdentity;
+import org.remora.socket.host.JournalCheck;
 
 /**
  * Finds the signs that a group has had a log, for a member that starts empty. A sign never keeps

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IncarnationFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

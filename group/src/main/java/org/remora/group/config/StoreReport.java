@@ -17,12 +17,12 @@ import org.remora.byzantine.log.ByzantineLog;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.group.Divergence;
 import org.remora.memory.Archive;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.disk.StoreCheck;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.JournalNote;
-import org.remora.socket.JournalCheck;
+import org.remora.memory.internal.LogIdentity;
+import org.remora.socket.host.JournalCheck;
 
 /**
  * The result of verifying the store of a replica or of a memory that does not run. Verifying reads

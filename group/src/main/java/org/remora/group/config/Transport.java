@@ -1,6 +1,6 @@
 package org.remora.group.config;
 
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.socket.Endpoint;
 
 /** The transport between the members of a group. Clients always use TCP. */

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.service.Futures;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.internal.LoopFuture;
 
 /**
  * Holds any number of calls, and starts as many as the log has room for. Calls with the same name

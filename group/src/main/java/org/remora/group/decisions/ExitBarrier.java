@@ -8,10 +8,10 @@ import org.remora.crash.log.Reconfigurable;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.Links;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LoopFuture;
 
 /**
  * Lets a member wait until all others are done with the group. It uses messages, not the log: the

@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.OverloadedException;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LoopFuture;
 
 /** Holds requests until it opens, and then sends them in order. Thread-safe. */
 final class Gate {

@@ -15,12 +15,12 @@ import org.remora.log.Log;
 import org.remora.log.Origin;
 import org.remora.log.internal.MemberName;
 import org.remora.log.internal.ReleaseExchange;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.StateFile;
+import org.remora.memory.internal.LoopFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -5,10 +5,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.Log;
-import org.remora.memory.LoopFuture;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LoopFuture;
 
 /**
  * Chooses a replica's next command for founding, restoring or upgrading its service. Used on the

@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.keys.PrivateKey;
-import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.files.IncarnationFile;
 import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.Seeds;
 

@@ -2,8 +2,8 @@ package org.remora.log.internal;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * The client of one incarnation of a memory, which checks after each new connection that the memory

@@ -1,6 +1,5 @@
 package org.remora.memory.remote;
 
-import org.remora.memory.CostCounter;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 

@@ -1,7 +1,6 @@
 package org.remora.memory.remote;
 
 import java.util.concurrent.Executor;
-import org.remora.memory.CostCounter;
 
 /**
  * The interface through which message channels ({@link LinkChannels}) use the process that owns

@@ -2,7 +2,6 @@ package org.remora.memory.remote;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Links;
 import org.remora.memory.Value;
 

@@ -2,7 +2,6 @@ package org.remora.memory.remote;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 

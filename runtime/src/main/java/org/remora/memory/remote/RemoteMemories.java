@@ -11,10 +11,10 @@ import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
+import org.remora.memory.internal.LogIdentity;
 
 /**
  * Holds the clients through which a process accesses remote memories.

@@ -2,10 +2,10 @@ package org.remora.memory.remote;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /** A {@link RemoteMemory}, for operations tagged with one epoch. */
 final class TaggedMemory extends ForwardingMemory {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Costs;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;

@@ -14,8 +14,8 @@ import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.log.LeadTransfer;
 import org.remora.log.Log;
-import org.remora.memory.Names;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Names;
 import org.remora.socket.ClientIdentity;
 
 /** The routes that need a feature of the log. Without the feature they answer 501. */

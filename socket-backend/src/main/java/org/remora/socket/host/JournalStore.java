@@ -10,7 +10,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
-import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.files.MemoryStore;
 import org.remora.memory.metrics.DiskMetrics;
 import org.remora.socket.Durability;
 import org.remora.socket.journal.FullException;

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
-import org.remora.socket.Pipe;
+import org.remora.socket.tls.Pipe;
 import org.slf4j.Logger;
 
 /**

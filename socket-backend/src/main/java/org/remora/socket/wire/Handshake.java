@@ -31,8 +31,8 @@ import org.remora.socket.TlsSecurity;
  *
  * <p>A server refuses a HELLO of another {@link Protocol}, and names its own in the refusal.
  *
- * <p>A server that checks {@linkplain org.remora.memory.LogIdentity logs} names its log. A client
- * that checks them too then names its own.
+ * <p>A server that checks {@linkplain org.remora.memory.internal.LogIdentity logs} names its log. A
+ * client that checks them too then names its own.
  *
  * <p>A proof is an HMAC-SHA256 under the key that the client and the server share. The input of the
  * HMAC is the role of the prover (client or server), the HELLO, the part of the CHALLENGE before

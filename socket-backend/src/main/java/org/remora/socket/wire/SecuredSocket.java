@@ -3,8 +3,8 @@ package org.remora.socket.wire;
 import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 import org.remora.socket.Identity;
-import org.remora.socket.Pipe;
 import org.remora.socket.Security;
+import org.remora.socket.tls.Pipe;
 
 /** The socket of one connection, with the keys or certificates that its handshake uses. */
 public interface SecuredSocket {

@@ -1,9 +1,9 @@
 package org.remora.testing.liar;
 
 import java.util.List;
-import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.internal.Names;
 import org.remora.testing.Assault;
 import org.remora.testing.Behaviour;
 

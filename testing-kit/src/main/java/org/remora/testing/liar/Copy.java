@@ -9,7 +9,6 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
@@ -17,6 +16,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * The process as one copy of the algorithm sees it. A copy belongs to one side, and runs under the

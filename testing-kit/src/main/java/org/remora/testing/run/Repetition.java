@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.sim.TraceEvent;
 import org.remora.testing.Counterexample;
 import org.remora.testing.Run;

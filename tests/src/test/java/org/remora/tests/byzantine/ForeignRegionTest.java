@@ -13,7 +13,6 @@ import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Mutation;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
@@ -21,6 +20,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 import org.remora.sim.SimWorld;
 
 /**

@@ -4,9 +4,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.function.UnaryOperator;
 import org.remora.memory.Memory;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.registers.OwnSlot;
 
 /** A process whose slots have a single register: every write to a slot goes to the first one. */
 final class OneRegisterPerSlot {

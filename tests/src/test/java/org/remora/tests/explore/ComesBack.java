@@ -1,13 +1,13 @@
 package org.remora.tests.explore;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 import org.remora.sim.explore.Program;
 
 /**

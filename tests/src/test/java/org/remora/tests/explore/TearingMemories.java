@@ -2,13 +2,13 @@ package org.remora.tests.explore;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 import org.remora.sim.explore.Program;
 
 /**

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.RandomAccess;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Frame;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Frame;
 
 /**
  * The progress of one read of registers through a card. A card transfers every byte that it is

@@ -208,8 +208,8 @@ public final class ChannelLinks implements AutoCloseable {
   }
 
   /**
-   * Refuses processes that name another {@linkplain org.remora.memory.LogIdentity log}. Call it
-   * before {@link #start}. The links' thread calls the arguments, which must not block.
+   * Refuses processes that name another {@linkplain org.remora.memory.internal.LogIdentity log}.
+   * Call it before {@link #start}. The links' thread calls the arguments, which must not block.
    *
    * @param own the identity of this process
    * @param met gets the number and the identity of each process that this one has connected to

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import org.remora.memory.Frame;
 import org.remora.memory.Value;
+import org.remora.memory.registers.Frame;
 import org.remora.tests.support.Seeds;
 
 /** Reads a region in the heap as a card would. */

@@ -8,8 +8,8 @@ import org.remora.byzantine.log.rules.Rule;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
+import org.remora.memory.registers.Quorum;
 
 /**
  * The surroundings of one replica's parts. The larger parts have them as the fields of {@link

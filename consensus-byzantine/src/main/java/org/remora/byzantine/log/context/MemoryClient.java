@@ -3,12 +3,12 @@ package org.remora.byzantine.log.context;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * A replica's access to the newest known incarnation of one memory. If {@link Memories} does not

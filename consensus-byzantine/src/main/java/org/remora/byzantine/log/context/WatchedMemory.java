@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Config;
 import org.remora.log.internal.RollbackWatch;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

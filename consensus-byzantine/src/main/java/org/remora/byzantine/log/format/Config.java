@@ -2,9 +2,9 @@ package org.remora.byzantine.log.format;
 
 import java.util.List;
 import org.remora.byzantine.Certificate;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * The numbers of a {@code ByzantineLog}, which explains and checks them, and the limits and the

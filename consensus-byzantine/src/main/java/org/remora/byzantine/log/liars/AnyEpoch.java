@@ -1,11 +1,11 @@
 package org.remora.byzantine.log.liars;
 
 import java.util.function.Consumer;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * Disables a memory's check of the Byzantine log's epoch number, so that tests can show that the

@@ -2,13 +2,13 @@ package org.remora.byzantine.log.liars;
 
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * Makes a simulated Byzantine replica ({@code Liar}) skip writes to memories, for tests. The

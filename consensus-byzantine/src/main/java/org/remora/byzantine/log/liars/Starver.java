@@ -22,7 +22,6 @@ import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.log.internal.ReleaseExchange;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
@@ -30,6 +29,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.ForwardingMemory;
 
 /**
  * A Byzantine process with lasting habits, for tests. It chooses one {@link Habit} at random for

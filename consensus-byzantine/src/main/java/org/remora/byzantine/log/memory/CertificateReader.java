@@ -11,8 +11,8 @@ import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.memory.Memory;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Value;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * Finds the highest valid certificate that any process has published in the memories. A certificate

@@ -19,8 +19,8 @@ import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Outcome;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Value;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * Writes this process's mark ({@link CertificateRecord}), a small record at every memory. The mark

@@ -12,9 +12,9 @@ import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.leader.QuorumMonitor;
 import org.remora.memory.Clock;
-import org.remora.memory.Forgettable;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Forgettable;
 
 /**
  * Learns decided entries while this replica does not lead. It polls one memory, called its home,

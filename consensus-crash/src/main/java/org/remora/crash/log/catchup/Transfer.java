@@ -8,9 +8,9 @@ import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
-import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Forgettable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

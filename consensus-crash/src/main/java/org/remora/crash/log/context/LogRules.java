@@ -5,7 +5,7 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
-import org.remora.memory.Quorum;
+import org.remora.memory.registers.Quorum;
 import org.remora.memory.release.Release;
 
 /**

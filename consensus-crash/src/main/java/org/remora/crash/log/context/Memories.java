@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Membership;
-import org.remora.memory.Forgettable;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Forgettable;
 
 /**
  * A replica's connections to the memories. A memory that restarts without its contents counts as a

@@ -6,12 +6,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.log.internal.RollbackWatch;
-import org.remora.memory.Forgettable;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Forgettable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

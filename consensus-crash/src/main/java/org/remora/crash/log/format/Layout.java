@@ -2,9 +2,9 @@ package org.remora.crash.log.format;
 
 import org.remora.crash.log.LogSettings;
 import org.remora.memory.LegalChange;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * The registers of the log's region, the same at every memory. All processes may read. Only one

@@ -18,10 +18,10 @@ import org.remora.log.LeadershipListener;
 import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.internal.LeadershipEvents;
 import org.remora.memory.Clock;
-import org.remora.memory.Forgettable;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
+import org.remora.memory.internal.Forgettable;
+import org.remora.memory.internal.LogIdentity;
 
 /**
  * Decides when this replica leads, and knows which replica does. It begins a {@link LeaderTerm}

@@ -8,8 +8,8 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.AdaptiveTimeout;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
-import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.internal.Forgettable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -14,9 +14,9 @@ import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.Promise;
 import org.remora.crash.log.state.LogRegion;
 import org.remora.memory.Memory;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.Permission;
 import org.remora.memory.Value;
+import org.remora.memory.registers.OwnSlot;
 
 /**
  * A new leader's takeover of one memory: all steps before its first entry there. {@link

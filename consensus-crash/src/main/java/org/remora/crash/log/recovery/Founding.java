@@ -3,9 +3,9 @@ package org.remora.crash.log.recovery;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.state.ReplicatedState;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
+import org.remora.memory.internal.LogIdentity;
 
 /**
  * Collects the signs that a group has a log, for a leader that has found none in the member

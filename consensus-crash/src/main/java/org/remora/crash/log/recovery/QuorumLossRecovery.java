@@ -16,8 +16,8 @@ import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.state.StatePersister;
 import org.remora.memory.Clock;
-import org.remora.memory.Forgettable;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.internal.Forgettable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -7,10 +7,10 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.format.Command;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.internal.LogIdentity;
 
 /**
  * The identity of the log that a replica's state belongs to, and a running hash of the entries that

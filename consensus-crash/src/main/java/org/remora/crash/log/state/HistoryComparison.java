@@ -9,9 +9,9 @@ import org.remora.crash.log.Configuration;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
 
 /**
  * Compares this replica's {@link History} with those of the others. Correct replicas of one log

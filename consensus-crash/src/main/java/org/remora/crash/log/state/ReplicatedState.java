@@ -16,9 +16,9 @@ import org.remora.crash.log.format.Shape;
 import org.remora.log.internal.FeatureTable;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
-import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
+import org.remora.memory.internal.LogIdentity;
 import org.remora.memory.parts.Parts;
 
 /**

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.coordination.wire.FrameReader;
 import org.remora.coordination.wire.Identity;
 import org.remora.memory.platform.Platform;
-import org.remora.socket.Pipe;
+import org.remora.socket.tls.Pipe;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -25,10 +25,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Forgettable;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.hash.Sha256;
+import org.remora.memory.internal.Forgettable;
 
 /**
  * Computes a digest of all objects that are reachable from given roots, so that the explorer (the

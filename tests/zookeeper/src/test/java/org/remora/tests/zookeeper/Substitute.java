@@ -13,7 +13,7 @@ import org.apache.zookeeper.server.ZooKeeperServer;
 import org.remora.byzantine.log.Liar;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.LocalCoordination;
-import org.remora.memory.Names;
+import org.remora.memory.internal.Names;
 import org.remora.socket.Durability;
 import org.remora.tests.support.Ports;
 
