@@ -29,6 +29,12 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <!-- The liars. -->
+      <groupId>org.remora</groupId>
+      <artifactId>remora-checking</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>org.remora</groupId>
       <artifactId>remora-sim-backend</artifactId>
       <version>${project.version}</version>
@@ -74,6 +80,8 @@
                     <include>org.remora:remora-log</include>
                     <include>org.remora:remora-consensus-crash</include>
                     <include>org.remora:remora-consensus-byzantine</include>
+                    <include>org.remora:remora-testing-kit</include>
+                    <include>org.remora:remora-checking</include>
                     <include>org.remora:remora-sim-backend</include>
                     <include>org.remora:remora-socket-backend</include>
                     <include>org.remora:remora-migrate</include>

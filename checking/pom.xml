@@ -8,7 +8,11 @@
   </parent>
   <artifactId>remora-checking</artifactId>
   <name>Remora checking</name>
-  <description>Checks of Remora's own algorithms: random faulty executions, small worlds to explore, campaigns, measured bounds</description>
+  <description>Checks of Remora's own algorithms: mutations, liars, random faulty executions, small worlds to explore, campaigns, measured bounds</description>
+
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -47,10 +51,32 @@
       <artifactId>remora-consensus-byzantine</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-nop</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <!-- The tests of the algorithms are in the packages of the algorithms. -->
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>

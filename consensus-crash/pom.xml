@@ -62,21 +62,6 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <!-- A test counts the objects on the heap. -->
-                <arg>--add-modules=java.management</arg>
-                <arg>--add-reads=org.remora.crash=java.management</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- As a module this one would not see Micrometer, which it does not require at run time. -->

@@ -34,6 +34,12 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <!-- The liars. -->
+      <groupId>org.remora</groupId>
+      <artifactId>remora-checking</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>org.remora</groupId>
       <artifactId>remora-socket-backend</artifactId>
       <version>${project.version}</version>
@@ -66,6 +72,9 @@
                     <include>org.remora:remora-log</include>
                     <include>org.remora:remora-consensus-crash</include>
                     <include>org.remora:remora-consensus-byzantine</include>
+                    <include>org.remora:remora-sim-backend</include>
+                    <include>org.remora:remora-testing-kit</include>
+                    <include>org.remora:remora-checking</include>
                     <include>org.remora:remora-socket-backend</include>
                     <include>org.remora:remora-migrate</include>
                     <include>org.remora:remora-group</include>

@@ -21,7 +21,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.remora.apps.Main;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.byzantine.log.core.Core;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;

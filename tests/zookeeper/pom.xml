@@ -34,6 +34,12 @@
     </dependency>
     <dependency>
       <groupId>org.remora</groupId>
+      <artifactId>remora-checking</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.remora</groupId>
       <artifactId>remora-socket-backend</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

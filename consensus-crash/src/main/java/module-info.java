@@ -12,12 +12,15 @@ module org.remora.crash {
   requires org.slf4j;
 
   exports org.remora.crash;
-  exports org.remora.crash.adversary;
+  exports org.remora.crash.hybrid to
+      org.remora.checking;
   exports org.remora.crash.internal to
       org.remora.byzantine;
   exports org.remora.crash.log;
+  exports org.remora.crash.log.context to
+      org.remora.checking;
   exports org.remora.crash.log.machine to
       org.remora.byzantine;
-  exports org.remora.crash.log.testing to
+  exports org.remora.crash.paxos to
       org.remora.checking;
 }

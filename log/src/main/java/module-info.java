@@ -10,6 +10,7 @@ module org.remora.log {
   exports org.remora.log.internal to
       org.remora.admin,
       org.remora.byzantine,
+      org.remora.checking,
       org.remora.coordination,
       org.remora.crash,
       org.remora.group,

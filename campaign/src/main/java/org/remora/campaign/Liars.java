@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.memory.internal.Names;
 
 /** The steps in which a machine of a Byzantine group lies. */

@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineInstance;
+import org.remora.checking.crash.Liar;
+import org.remora.checking.crash.Mutation;
 import org.remora.checking.plan.AgreementSettings;
 import org.remora.checking.plan.Edges;
 import org.remora.crash.Bounds;
@@ -20,10 +22,8 @@ import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.HybridCoin;
 import org.remora.crash.HybridInstance;
 import org.remora.crash.Instance;
-import org.remora.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
 import org.remora.crash.Omega;
-import org.remora.crash.adversary.Liar;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
@@ -271,7 +271,7 @@ public sealed interface AgreeAlgorithm
 
     @Override
     public List<String> mutations() {
-      return algorithm.mutations().stream().map(Names::of).toList();
+      return Mutation.of(algorithm).stream().map(Names::of).toList();
     }
 
     @Override
@@ -396,7 +396,7 @@ public sealed interface AgreeAlgorithm
 
     @Override
     public List<String> mutations() {
-      return HybridInstance.mutations().stream().map(Names::of).toList();
+      return Mutation.ofHybridBenOr().stream().map(Names::of).toList();
     }
 
     @Override
@@ -547,13 +547,13 @@ public sealed interface AgreeAlgorithm
     public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
       return mutation == null
           ? algorithm.join(process, omega, instance)
-          : Names.constant(org.remora.byzantine.Mutation.class, mutation)
+          : Names.constant(org.remora.checking.byzantine.Mutation.class, mutation)
               .join(algorithm, process, omega, instance);
     }
 
     @Override
     public List<String> mutations() {
-      return algorithm.mutations().stream().map(Names::of).toList();
+      return org.remora.checking.byzantine.Mutation.of(algorithm).stream().map(Names::of).toList();
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Mutation;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.checking.plan.AgreementPlans;
 import org.remora.checking.program.AgreementProgram;
 import org.remora.memory.ProcessContext;

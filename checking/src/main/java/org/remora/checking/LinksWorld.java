@@ -2,9 +2,9 @@ package org.remora.checking;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.BareParts;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Mutation;
+import org.remora.checking.byzantine.BareParts;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.explore.Explorer;

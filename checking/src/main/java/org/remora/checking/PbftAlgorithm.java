@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.RestartedException;
-import org.remora.byzantine.adversary.Behaviour;
+import org.remora.checking.adversary.Behaviour;
 import org.remora.checking.program.PbftDecision;
 import org.remora.crash.Bounds;
 import org.remora.crash.Consensus;

@@ -16,6 +16,8 @@
  * </ul>
  *
  * <p>The subpackage {@code plan} generates the plans, and {@code program} has the state of a run.
+ * {@code crash} and {@code byzantine} have the mutations, {@code adversary} has the Byzantine
+ * behaviours, and {@code liars} their means.
  */
 @NullMarked
 package org.remora.checking;

@@ -1,6 +1,5 @@
 package org.remora.byzantine;
 
-import java.util.List;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
@@ -8,8 +7,8 @@ import org.remora.memory.ProcessContext;
 
 /**
  * Describes an algorithm for Byzantine faults: its properties and its factory. The class of each
- * algorithm holds one such record as a constant. So a new algorithm needs only its own class and
- * one line in {@link ByzantineAlgorithm}.
+ * algorithm holds one such record as a constant. So a new algorithm needs only its own class, one
+ * line in {@link ByzantineAlgorithm}, and the list of its mutations in {@code remora-checking}.
  *
  * @param bounds the faults that the algorithm tolerates
  * @param fast whether the algorithm can decide in two message delays. If so, it runs the fast-path
@@ -20,16 +19,9 @@ import org.remora.memory.ProcessContext;
  * @param prefersPriority whether each input has a priority, and the decision is one of the f + 1
  *     inputs of highest priority. Here f is the number of Byzantine processes to tolerate
  * @param maker creates the participant that runs the algorithm at one process
- * @param mutations the deliberately wrong variants of the algorithm. Each breaks one of its safety
- *     rules
  */
 record AlgorithmType(
-    Bounds bounds,
-    boolean fast,
-    boolean decidesAlways,
-    boolean prefersPriority,
-    Maker maker,
-    List<Mutation> mutations) {
+    Bounds bounds, boolean fast, boolean decidesAlways, boolean prefersPriority, Maker maker) {
   /** A constructor of the algorithm. */
   interface Maker {
     Participant create(

@@ -87,11 +87,6 @@ public enum ByzantineAlgorithm {
     return type.bounds();
   }
 
-  /** The safety rules that the algorithm follows, each named by the mutation that breaks it. */
-  public List<Mutation> mutations() {
-    return type.mutations();
-  }
-
   /** The regions that every memory must hold for an instance. */
   public List<Region> regions(ByzantineInstance instance) {
     List<Region> regions = new ArrayList<>();
@@ -115,7 +110,7 @@ public enum ByzantineAlgorithm {
    * from earlier runs. Empty if the signer names no group and the instance no run.
    */
   public Value domain(ByzantineInstance instance, Signer signer) {
-    return instance.domain(commandName(), signer.group());
+    return Statement.domain(instance.run(), commandName(), signer.group());
   }
 
   /**
@@ -158,8 +153,10 @@ public enum ByzantineAlgorithm {
     return participants;
   }
 
-  ByzantineConsensus start(
-      ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
+  /** For {@code remora-checking}: as {@link #join}, under other rules, and any number of times. */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public ByzantineConsensus joinUnder(
+      ByzantineRules rules, ProcessContext process, Omega omega, ByzantineInstance instance) {
     Participant participant = create(process, omega, instance, rules);
     process.execute(participant::begin);
     return participant;

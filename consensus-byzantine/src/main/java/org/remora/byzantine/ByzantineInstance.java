@@ -1,10 +1,8 @@
 package org.remora.byzantine;
 
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.remora.crash.Instance;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
 
 /**
  * The parameters of one instance of Byzantine agreement. They must be equal at all its processes.
@@ -125,21 +123,6 @@ public record ByzantineInstance(
   private int region(int place) {
     int ids = 2 * processes + 1;
     return ids * number + (place + MOVED) % ids;
-  }
-
-  /**
-   * The domain that is signed with each statement: a digest of the group, the run and the
-   * algorithm. Empty if neither the group nor the run has a name.
-   *
-   * @param group as of {@link org.remora.memory.Signer#group}
-   */
-  Value domain(String algorithm, Value group) {
-    if (group.length() == 0 && run.length() == 0) {
-      return Value.EMPTY;
-    }
-    Value name = Value.of(algorithm.getBytes(StandardCharsets.US_ASCII));
-    return Statement.digest(
-        new ValueWriter().putValue(group).putValue(run).putValue(name).toValue());
   }
 
   /**

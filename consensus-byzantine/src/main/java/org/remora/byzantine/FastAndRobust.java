@@ -1,6 +1,5 @@
 package org.remora.byzantine;
 
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.cheapquorum.CheapQuorum;
 import org.remora.byzantine.common.ByzantineRules;
@@ -56,18 +55,7 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
           false,
           false,
           (process, omega, instance, rules) ->
-              new FastAndRobust(process, omega, instance, false, rules),
-          List.of(
-              Mutation.PANIC_WITHOUT_REVOKING,
-              Mutation.READ_BEFORE_REVOKING,
-              Mutation.COUNT_REFUSALS,
-              Mutation.UNANIMITY_OF_ALL_BUT_ONE,
-              Mutation.SIGN_WITHOUT_DOMAIN,
-              Mutation.SIGN_WITHOUT_RUN,
-              Mutation.COMPARE_SIGNATURES,
-              Mutation.STOP_SERVING,
-              Mutation.TOO_FEW_PROCESSES,
-              Mutation.JOIN_AGAIN));
+              new FastAndRobust(process, omega, instance, false, rules));
 
   /** The fast path with its backup. */
   static final AlgorithmType TYPE =
@@ -77,8 +65,7 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
           true,
           false,
           (process, omega, instance, rules) ->
-              new FastAndRobust(process, omega, instance, true, rules),
-          List.of(Mutation.values()));
+              new FastAndRobust(process, omega, instance, true, rules));
 
   private final CheapQuorum cheapQuorum;
   private final boolean hasBackup;
@@ -137,7 +124,7 @@ final class FastAndRobust extends Participant implements CheapQuorum.Listener {
 
   @Override
   public void aborted(@Nullable Abort with) {
-    abort = context.rules().deviation().claim(with);
+    abort = context.rules().claim(with);
     context
         .process()
         .mark(

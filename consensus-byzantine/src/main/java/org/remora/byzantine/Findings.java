@@ -20,7 +20,7 @@ public final class Findings {
   }
 
   /** Also marks each finding in the trace of a process. */
-  Findings(@Nullable ProcessContext finder) {
+  public Findings(@Nullable ProcessContext finder) {
     this.finder = finder;
   }
 

@@ -42,7 +42,7 @@ public final class MajorityReader {
   /** Gets the region after each nak. */
   private Consumer<Region> refused = any -> {};
 
-  MajorityReader(
+  public MajorityReader(
       ProcessContext process,
       Region region,
       ByzantineInstance.Timing timing,

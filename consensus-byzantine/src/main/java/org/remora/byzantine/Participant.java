@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.broadcast.Protocol;
 import org.remora.byzantine.broadcast.TrustedLinks;
@@ -57,7 +56,7 @@ abstract class Participant implements ByzantineConsensus {
     this.omega = omega;
     this.instance = instance;
     context =
-        context(
+        Context.of(
             process, instance, algorithm.domain(instance, process.signer()), rules, this::refused);
     calls =
         new Calls(
@@ -67,26 +66,6 @@ abstract class Participant implements ByzantineConsensus {
                 new IllegalStateException(
                     "the local process has stopped and no longer takes part in the agreement",
                     why));
-  }
-
-  /**
-   * The context of a process that signs with this domain. It has no findings yet.
-   *
-   * @param refused gets a region whenever a memory has refused to read it
-   */
-  static Context context(
-      ProcessContext process,
-      ByzantineInstance instance,
-      Value domain,
-      ByzantineRules rules,
-      Consumer<Region> refused) {
-    return new Context(
-        process,
-        instance,
-        rules,
-        new Signatures(process.self(), process.signer(), instance.number(), domain, rules),
-        new Findings(process),
-        region -> new MajorityReader(process, region, instance.timing(), rules, refused));
   }
 
   /** Starts the participant; on the event loop. */

@@ -1,6 +1,5 @@
 package org.remora.byzantine;
 
-import java.util.List;
 import org.remora.byzantine.broadcast.Protocol;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.common.Context;
@@ -20,23 +19,7 @@ import org.remora.memory.Value;
 final class PreferentialPaxos extends Participant {
   /** Believes the priorities that processes claim. */
   static final AlgorithmType TYPE =
-      new AlgorithmType(
-          Bounds.of(2, 2, 44),
-          false,
-          true,
-          true,
-          PreferentialPaxos::new,
-          List.of(
-              Mutation.BELIEVE_PRIORITY,
-              Mutation.COUNT_REFUSALS,
-              Mutation.COPY_AFTER_LOOKING,
-              Mutation.DELIVER_WITHOUT_L2,
-              Mutation.HISTORY_UNCHECKED,
-              Mutation.SIGN_WITHOUT_DOMAIN,
-              Mutation.SIGN_WITHOUT_RUN,
-              Mutation.COMPARE_SIGNATURES,
-              Mutation.TOO_FEW_PROCESSES,
-              Mutation.JOIN_AGAIN));
+      new AlgorithmType(Bounds.of(2, 2, 44), false, true, true, PreferentialPaxos::new);
 
   private boolean proposed;
 

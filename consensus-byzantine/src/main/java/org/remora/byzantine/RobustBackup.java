@@ -1,6 +1,5 @@
 package org.remora.byzantine;
 
-import java.util.List;
 import org.remora.byzantine.broadcast.TrustedLinks;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.paxos.LocalEvent;
@@ -19,22 +18,7 @@ import org.remora.memory.Value;
 final class RobustBackup extends Participant {
   /** Has no fast path. */
   static final AlgorithmType TYPE =
-      new AlgorithmType(
-          Bounds.of(2, 2, 32),
-          false,
-          true,
-          false,
-          RobustBackup::new,
-          List.of(
-              Mutation.COUNT_REFUSALS,
-              Mutation.COPY_AFTER_LOOKING,
-              Mutation.DELIVER_WITHOUT_L2,
-              Mutation.HISTORY_UNCHECKED,
-              Mutation.SIGN_WITHOUT_DOMAIN,
-              Mutation.SIGN_WITHOUT_RUN,
-              Mutation.COMPARE_SIGNATURES,
-              Mutation.TOO_FEW_PROCESSES,
-              Mutation.JOIN_AGAIN));
+      new AlgorithmType(Bounds.of(2, 2, 32), false, true, false, RobustBackup::new);
 
   private boolean proposed;
   private boolean wanted;

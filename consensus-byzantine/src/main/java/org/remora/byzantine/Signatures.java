@@ -50,7 +50,7 @@ public final class Signatures {
   }
 
   /** As the public constructor, with rules that may be broken. */
-  Signatures(int self, Signer signer, int instance, Value domain, ByzantineRules rules) {
+  public Signatures(int self, Signer signer, int instance, Value domain, ByzantineRules rules) {
     this.self = self;
     this.signer = signer;
     this.instance = instance;

@@ -1,5 +1,6 @@
 package org.remora.byzantine;
 
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -127,5 +128,20 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
     } catch (CloneNotSupportedException e) {
       throw new IllegalStateException("this Java runtime cannot clone a SHA-256 MessageDigest", e);
     }
+  }
+
+  /**
+   * The domain that is signed with each statement: a digest of the group, the run and the
+   * algorithm. Empty if neither the group nor the run has a name.
+   *
+   * @param run the name of the instance's run
+   * @param group as of {@link org.remora.memory.Signer#group}
+   */
+  public static Value domain(Value run, String algorithm, Value group) {
+    if (group.length() == 0 && run.length() == 0) {
+      return Value.EMPTY;
+    }
+    Value name = Value.of(algorithm.getBytes(StandardCharsets.US_ASCII));
+    return digest(new ValueWriter().putValue(group).putValue(run).putValue(name).toValue());
   }
 }

@@ -20,9 +20,8 @@
  *
  * <p>Start with {@link org.remora.byzantine.ByzantineAlgorithm}, which installs any of the
  * algorithms on a machine. For each algorithm, a subclass of {@code Participant} combines the
- * layers. {@code common.ByzantineRules} has the safety rules. {@link
- * org.remora.byzantine.Mutation}, {@link org.remora.byzantine.Deviation} and {@link
- * org.remora.byzantine.BareParts} are for tests only.
+ * layers. {@code common.ByzantineRules} has the safety rules, and {@code remora-checking} their
+ * mutations.
  *
  * <p>Memories may crash but are never Byzantine, and they enforce permissions: the content of a
  * register was written by a process with permission to write there. Everything that a process wrote

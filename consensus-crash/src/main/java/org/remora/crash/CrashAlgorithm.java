@@ -107,11 +107,6 @@ public enum CrashAlgorithm {
     return type.bounds();
   }
 
-  /** The safety rules that the algorithm follows, each named by the mutation that breaks it. */
-  public List<Mutation> mutations() {
-    return type.mutations();
-  }
-
   /**
    * Lets one process take part in an instance. Its {@link #region} must be defined at every memory,
    * and every process must take part with an equal {@code instance}. If too many memories refuse to
@@ -143,7 +138,10 @@ public enum CrashAlgorithm {
     return parts;
   }
 
-  Consensus joinUnder(PaxosRules rules, ProcessContext process, Omega omega, Instance instance) {
+  /** For {@code remora-checking}: as {@link #join}, under other rules, and any number of times. */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public Consensus joinUnder(
+      PaxosRules rules, ProcessContext process, Omega omega, Instance instance) {
     SingleDecree part = type.maker().create(process, omega, instance, rules);
     part.start(type);
     return part;

@@ -88,11 +88,6 @@ public final class HybridInstance {
     return HybridBenOr.BOUNDS;
   }
 
-  /** The mutations that break a safety rule of Hybrid Ben-Or. */
-  public static List<Mutation> mutations() {
-    return HybridBenOr.MUTATIONS;
-  }
-
   /** The number of this instance, its limit on proposals, and its timing. */
   public Instance instance() {
     return instance;
@@ -208,7 +203,9 @@ public final class HybridInstance {
     return parts;
   }
 
-  HybridBenOr joinUnder(HybridRules rules, ProcessContext process) {
+  /** For {@code remora-checking}: as {@link #join}, under other rules, and any number of times. */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public Consensus joinUnder(HybridRules rules, ProcessContext process) {
     fits(process.processes(), process.memories());
     HybridBenOr part = new HybridBenOr(process, new Setup(), rules);
     part.start();

@@ -6,7 +6,7 @@
  * <p>{@link org.remora.crash.CrashAlgorithm} and {@link org.remora.crash.HybridInstance} install an
  * algorithm on a machine; {@link org.remora.crash.Consensus} is the interface that an application
  * then uses. {@link org.remora.crash.HeartbeatOmega} is the Ω for real machines. {@link
- * org.remora.crash.Mutation} and {@link org.remora.crash.ScriptedOmega} are for tests.
+ * org.remora.crash.ScriptedOmega} is for tests.
  *
  * <p>The algorithms themselves are in the subpackages {@code paxos} and {@code hybrid}, which the
  * module does not export.

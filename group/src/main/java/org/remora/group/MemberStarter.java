@@ -230,9 +230,10 @@ public final class MemberStarter {
 
   /**
    * Makes the replica of a Byzantine group lie, to test the others. It counts as one of the f, and
-   * its store may get entries that the group has not decided.
+   * its store may get entries that the group has not decided. The start fails with a {@link
+   * GroupException} unless the program has the artifact {@code remora-checking}.
    *
-   * @param behaviour a constant of {@code org.remora.byzantine.log.Liar}, in lower case with
+   * @param behaviour a constant of {@code org.remora.checking.adversary.Liar}, in lower case with
    *     hyphens
    * @param twin makes a second state machine, for the behaviours that run two replicas
    * @throws GroupException if the group is not Byzantine

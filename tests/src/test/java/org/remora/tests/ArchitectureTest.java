@@ -68,9 +68,11 @@ class ArchitectureTest {
     MIGRATE("migrate"),
     GROUP("group", "memory", "crash", "byzantine", "socket", "verbs", "topology", "sim", "migrate"),
     BENCH("bench/harness"),
-    SUBJECTS("bench/subjects", "memory", "crash", "byzantine", "socket", "group", "bench"),
+    SUBJECTS(
+        "bench/subjects", "memory", "crash", "byzantine", "socket", "group", "bench", "checking"),
     ADMIN("services/admin", "memory", "crash", "byzantine", "socket", "group"),
-    CAMPAIGN("campaign", "memory", "crash", "byzantine", "sim", "socket", "group", "admin"),
+    CAMPAIGN(
+        "campaign", "memory", "crash", "byzantine", "sim", "socket", "group", "admin", "checking"),
     STORE("services/store", "memory", "crash", "byzantine", "socket", "group", "admin"),
     COORDINATION("services/coordination", "memory", "crash", "socket", "group"),
     ORDERING("services/ordering", "memory", "crash", "byzantine", "socket", "group", "admin"),

@@ -81,7 +81,7 @@ final class CheckedPage {
         "states above");
     section(
         "The model of the Byzantine log",
-        "consensus-byzantine/src/test/java/org/remora/byzantine/log/SmallWorldTest",
+        "checking/src/test/java/org/remora/byzantine/log/SmallWorldTest",
         "states above");
     paragraph("## Excused runs");
     paragraph("The random runs of the Byzantine log excuse none: each must be safe and finish.");

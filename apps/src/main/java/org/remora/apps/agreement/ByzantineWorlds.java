@@ -6,11 +6,11 @@ import static org.remora.apps.agreement.WorldOptions.check;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.byzantine.ByzantineAlgorithm;
-import org.remora.byzantine.Mutation;
 import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.BroadcastWorld;
 import org.remora.checking.CheapQuorumWorld;
 import org.remora.checking.LinksWorld;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.memory.internal.Names;
 
 /**

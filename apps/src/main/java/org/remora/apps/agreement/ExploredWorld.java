@@ -12,10 +12,10 @@ import org.remora.checking.HybridWorld;
 import org.remora.checking.LogHunt;
 import org.remora.checking.LogRivals;
 import org.remora.checking.Rivals;
+import org.remora.checking.crash.LogMutation;
+import org.remora.checking.crash.Mutation;
 import org.remora.crash.CrashAlgorithm;
-import org.remora.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
-import org.remora.crash.log.LogMutation;
 import org.remora.memory.internal.Names;
 import org.remora.sim.explore.Explorer;
 

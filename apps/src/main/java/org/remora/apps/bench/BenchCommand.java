@@ -25,7 +25,7 @@ import org.remora.bench.Load;
 import org.remora.bench.Operation;
 import org.remora.bench.Peer;
 import org.remora.bench.Run;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.memory.internal.Names;
 import org.remora.subjects.ByzantineSubject;
 import org.remora.subjects.FailoverBench;

@@ -5,7 +5,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.group.config.ListenAddress;
 import org.remora.group.config.MemorySettings;
 import org.remora.group.config.SettingSource;

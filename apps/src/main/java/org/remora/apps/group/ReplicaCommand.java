@@ -9,7 +9,7 @@ import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.BadValueException;
 import org.remora.apps.common.Subcommand;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;

@@ -5,7 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.remora.crash.log.testing.Journal;
+import org.remora.checking.crash.Journal;
 import org.remora.memory.Value;
 import org.remora.sim.history.Linearizability;
 import org.remora.sim.history.Operation;

@@ -179,7 +179,7 @@ public final class TrustedLinks {
     Value message = new HistoryMessage(List.copyOf(untold), outputs).encode();
     untold.clear();
     untoldBytes = 0;
-    if (!broadcast.send(rules.deviation().tell(message))) {
+    if (!broadcast.send(rules.tell(message))) {
       exhausted = true;
       own().unsent().clear();
     }

@@ -1,22 +1,33 @@
 package org.remora.byzantine.common;
 
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Abort;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Deviation;
-import org.remora.byzantine.Mutation;
 import org.remora.byzantine.Signed;
+import org.remora.crash.Consensus;
+import org.remora.crash.CrashAlgorithm;
+import org.remora.crash.Instance;
+import org.remora.crash.Omega;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
 
 /**
  * The safety rules of the Byzantine algorithms, each with the reason why it must hold. One further
- * rule is needed for termination ({@link #keepsServing}). A {@link Mutation} breaks exactly one
+ * rule is needed for termination ({@link #keepsServing}). A {@code Mutation} breaks exactly one
  * rule, and the checkers must detect the resulting violation.
  */
 public class ByzantineRules {
   /** All rules kept. */
   public static final ByzantineRules KEPT = new ByzantineRules();
 
-  /** The deviation from the algorithm, if the process is Byzantine. */
-  public Deviation deviation() {
-    return Deviation.NONE;
+  /** The abort value for Preferential Paxos. A correct process passes on that of Cheap Quorum. */
+  public @Nullable Abort claim(@Nullable Abort honest) {
+    return honest;
+  }
+
+  /** The message with history to broadcast. A correct process sends it unchanged. */
+  public Value tell(Value message) {
+    return message;
   }
 
   /**
@@ -38,9 +49,9 @@ public class ByzantineRules {
     return true;
   }
 
-  /** Whether the inner Paxos may proceed with n − f processes that are no majority. */
-  public boolean acceptsMinority() {
-    return false;
+  /** Starts the inner Paxos. It waits for majorities, so that any two quorums share a process. */
+  public Consensus joinPaxos(ProcessContext process, Omega omega, Instance instance) {
+    return CrashAlgorithm.PAXOS.join(process, omega, instance);
   }
 
   /**

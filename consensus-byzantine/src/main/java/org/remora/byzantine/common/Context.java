@@ -1,5 +1,6 @@
 package org.remora.byzantine.common;
 
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Findings;
@@ -7,6 +8,7 @@ import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.Signatures;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 
 /**
  * The objects that all layers of one process share in one instance of agreement.
@@ -24,4 +26,25 @@ public record Context(
     ByzantineRules rules,
     Signatures signatures,
     Findings findings,
-    Function<Region, MajorityReader> readers) {}
+    Function<Region, MajorityReader> readers) {
+
+  /**
+   * The context of a process that signs with this domain. It has no findings yet.
+   *
+   * @param refused gets a region whenever a memory has refused to read it
+   */
+  public static Context of(
+      ProcessContext process,
+      ByzantineInstance instance,
+      Value domain,
+      ByzantineRules rules,
+      Consumer<Region> refused) {
+    return new Context(
+        process,
+        instance,
+        rules,
+        new Signatures(process.self(), process.signer(), instance.number(), domain, rules),
+        new Findings(process),
+        region -> new MajorityReader(process, region, instance.timing(), rules, refused));
+  }
+}

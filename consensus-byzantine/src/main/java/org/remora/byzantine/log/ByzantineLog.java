@@ -407,7 +407,9 @@ public record ByzantineLog(
         draft.features);
   }
 
-  Config config() {
+  /** For Remora's own modules: the settings as the parts of a replica use them. */
+  @SuppressWarnings("exports") // for Remora's own modules alone
+  public Config config() {
     return new Config(
         number,
         processes,

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
@@ -147,5 +148,16 @@ public final class ByzantineReplica {
    */
   public CompletableFuture<List<Finding>> findings() {
     return calls.ask(answer -> answer.complete(core.peers.findings()));
+  }
+
+  /** For {@code remora-checking}: the parts of this replica, for use on the event loop only. */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public Core core() {
+    return core;
+  }
+
+  /** For {@code remora-checking}: a liar's answers replace those of {@link #asLog} to clients. */
+  public void answerClientsWith(Function<Value, CompletableFuture<Value>> answers) {
+    log.signedRequests = answers::apply;
   }
 }

@@ -73,7 +73,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
 
   private boolean processEnded;
 
-  /** The feature that answers clients. A {@link Liar} replaces it. */
+  /** The feature that answers clients. A {@code Liar} replaces it. */
   volatile SignedRequests signedRequests = this;
 
   LogAdapter(Core core) {

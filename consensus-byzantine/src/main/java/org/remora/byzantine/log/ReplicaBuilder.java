@@ -48,7 +48,9 @@ public final class ReplicaBuilder {
     return this;
   }
 
-  ReplicaBuilder rules(ByzantineLogRules newRules) {
+  /** For {@code remora-checking}: the safety rules that the replica follows. */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public ReplicaBuilder rules(ByzantineLogRules newRules) {
     rules = newRules;
     return this;
   }

@@ -1,7 +1,5 @@
 package org.remora.byzantine.paxos;
 
-import static org.remora.crash.Mutation.DECIDE_ON_MINORITY;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.remora.byzantine.ByzantineInstance;
@@ -9,7 +7,6 @@ import org.remora.byzantine.broadcast.Protocol;
 import org.remora.byzantine.broadcast.ReplayedProcess;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Consensus;
-import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Instance;
 import org.remora.memory.Value;
 
@@ -36,10 +33,7 @@ public final class PaxosProtocol implements Protocol {
     this.decided = decided;
     // The number is always 1, because the channels belong to this instance's own trusted links.
     Instance inner = new Instance(1, instance.valueBytes(), instance.timing().paxos());
-    paxos =
-        rules.acceptsMinority()
-            ? DECIDE_ON_MINORITY.join(CrashAlgorithm.PAXOS, process, omega, inner)
-            : CrashAlgorithm.PAXOS.join(process, omega, inner);
+    paxos = rules.joinPaxos(process, omega, inner);
     process.settle();
   }
 

@@ -10,7 +10,6 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Bounds;
 import org.remora.crash.Consensus;
-import org.remora.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
 import org.remora.crash.internal.Instances;
 import org.remora.crash.internal.RightToVote;
@@ -131,20 +130,6 @@ import org.remora.memory.Value;
 public final class HybridBenOr implements Consensus {
   /** The bounds on a complete graph: one live process, and a majority of the memories. */
   public static final Bounds BOUNDS = Bounds.of(1, 2, 8);
-
-  /** The variants that each break one safety rule of this algorithm. */
-  public static final List<Mutation> MUTATIONS =
-      List.of(
-          Mutation.VOTE_AGAIN,
-          Mutation.COUNT_MESSAGES,
-          Mutation.DECIDE_ON_HALF,
-          Mutation.OVERWRITE_OBJECTS,
-          Mutation.SKIP_PHASE_P,
-          Mutation.FLIP_ANYWAY,
-          Mutation.INVENT_VALUES,
-          Mutation.VOTE_FOR_SILENT_MEMORIES,
-          Mutation.RELABEL_LATE_VOTES,
-          Mutation.USE_EMPTIED_MEMORIES);
 
   /** The id that stands for no value, "?", in phase P. */
   private static final int NONE = 0;

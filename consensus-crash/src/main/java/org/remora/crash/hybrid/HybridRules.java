@@ -1,6 +1,5 @@
 package org.remora.crash.hybrid;
 
-import org.remora.crash.Mutation;
 import org.remora.crash.internal.RightToVote;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
@@ -9,7 +8,7 @@ import org.remora.memory.Value;
  * The safety rules of {@link HybridBenOr} and {@link SequenceProcess}, each with its reason. Each
  * rule is a method.
  *
- * <p>Each {@link Mutation} overrides a rule, to test the checkers.
+ * <p>Each {@code Mutation} overrides a rule, to test the checkers.
  */
 public class HybridRules implements RightToVote.Rule {
   /** All rules kept. */

@@ -51,7 +51,7 @@ public final class ReplicaStarter {
   private boolean rehearses;
   private boolean switchesFeatures;
   private AddressBook.@Nullable Follower follower;
-  LogRules rules = LogRules.KEPT;
+  private LogRules rules = LogRules.KEPT;
 
   ReplicaStarter(Node node, StateMachine machine, LogSettings settings) {
     this.node = Objects.requireNonNull(node);
@@ -138,6 +138,13 @@ public final class ReplicaStarter {
    */
   public ReplicaStarter switchFeatures() {
     switchesFeatures = true;
+    return this;
+  }
+
+  /** For {@code remora-checking}: the safety rules that the replica follows. */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public ReplicaStarter rules(LogRules newRules) {
+    rules = newRules;
     return this;
   }
 

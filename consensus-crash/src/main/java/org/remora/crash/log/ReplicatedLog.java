@@ -160,8 +160,13 @@ public final class ReplicatedLog {
     return replicas;
   }
 
-  /** As {@link #join}; if {@code held}, the replica waits for its {@link Admission}. */
-  static Replica joinUnder(
+  /**
+   * For {@code remora-checking}: as {@link #join}, under any rules.
+   *
+   * @param held whether the replica waits for its {@code Admission}
+   */
+  @SuppressWarnings("exports") // for remora-checking alone
+  public static Replica joinUnder(
       ProcessContext process,
       Omega omega,
       StateMachine machine,

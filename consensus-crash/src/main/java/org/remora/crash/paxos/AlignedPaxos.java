@@ -1,6 +1,5 @@
 package org.remora.crash.paxos;
 
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -8,7 +7,6 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
-import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
@@ -52,20 +50,7 @@ public final class AlignedPaxos extends SingleDecree {
       new AlgorithmType(
           new Bounds(2, 2, true, 2),
           (instance, processes) -> Optional.of(ProtectedSlots.region(instance, processes)),
-          AlignedPaxos::new,
-          List.of(
-              Mutation.SKIP_PHASE_1,
-              Mutation.DECIDE_ON_MINORITY,
-              Mutation.IGNORE_HIGHER_PROPOSAL,
-              Mutation.KEEP_OWN_VALUE,
-              Mutation.READ_BEFORE_PERMISSION,
-              Mutation.ACCEPT_UNPREPARED,
-              Mutation.FORGET_STRAGGLERS,
-              Mutation.SKIP_PHASE_1_AGAIN,
-              Mutation.FORGET_EARLIER_RUNS,
-              Mutation.PROMISE_ALONE,
-              Mutation.REUSE_PROPOSALS,
-              Mutation.VOTE_AGAIN));
+          AlignedPaxos::new);
 
   private final Acceptors acceptors;
   private final ProtectedSlots slots;

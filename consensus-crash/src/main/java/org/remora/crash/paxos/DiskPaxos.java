@@ -5,7 +5,6 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
-import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
 import org.remora.crash.internal.Instances;
 import org.remora.memory.LegalChange;
@@ -51,18 +50,7 @@ public final class DiskPaxos extends SingleDecree {
       new AlgorithmType(
           Bounds.of(1, 2, 4),
           (instance, processes) -> Optional.of(region(instance, processes)),
-          DiskPaxos::new,
-          List.of(
-              Mutation.SKIP_PHASE_1,
-              Mutation.DECIDE_ON_MINORITY,
-              Mutation.IGNORE_HIGHER_PROPOSAL,
-              Mutation.KEEP_OWN_VALUE,
-              Mutation.SKIP_FINAL_READ,
-              Mutation.FORGET_STRAGGLERS,
-              Mutation.SKIP_PHASE_1_AGAIN,
-              Mutation.FORGET_EARLIER_RUNS,
-              Mutation.PROMISE_ALONE,
-              Mutation.REUSE_PROPOSALS));
+          DiskPaxos::new);
 
   private final Region region;
 

@@ -1,10 +1,8 @@
 package org.remora.crash.paxos;
 
-import java.util.List;
 import java.util.Optional;
 import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
-import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
@@ -29,17 +27,7 @@ import org.remora.memory.Value;
 public final class Paxos extends SingleDecree {
   /** Needs no memories. */
   public static final AlgorithmType TYPE =
-      new AlgorithmType(
-          Bounds.of(2, 0, 2),
-          (instance, processes) -> Optional.empty(),
-          Paxos::new,
-          List.of(
-              Mutation.SKIP_PHASE_1,
-              Mutation.DECIDE_ON_MINORITY,
-              Mutation.KEEP_OWN_VALUE,
-              Mutation.SKIP_PHASE_1_AGAIN,
-              Mutation.REUSE_PROPOSALS,
-              Mutation.VOTE_AGAIN));
+      new AlgorithmType(Bounds.of(2, 0, 2), (instance, processes) -> Optional.empty(), Paxos::new);
 
   private final Acceptors acceptors;
 

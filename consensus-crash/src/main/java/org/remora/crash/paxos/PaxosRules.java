@@ -1,7 +1,6 @@
 package org.remora.crash.paxos;
 
 import org.remora.crash.CrashAlgorithm;
-import org.remora.crash.Mutation;
 import org.remora.crash.internal.RightToVote;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
@@ -11,7 +10,7 @@ import org.remora.memory.registers.Quorum;
  * The safety rules of the Paxos algorithms in {@link CrashAlgorithm}, each with its reason. Each
  * rule is a method.
  *
- * <p>Each {@link Mutation} overrides a rule, to test the checkers.
+ * <p>Each {@code Mutation} overrides a rule, to test the checkers.
  */
 public class PaxosRules implements RightToVote.Rule {
   /** All rules kept. */

@@ -1,12 +1,10 @@
 package org.remora.crash.paxos;
 
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
-import org.remora.crash.Mutation;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -54,19 +52,7 @@ public final class ProtectedMemoryPaxos extends SingleDecree {
       new AlgorithmType(
           Bounds.of(1, 2, 2),
           (instance, processes) -> Optional.of(ProtectedSlots.region(instance, processes)),
-          ProtectedMemoryPaxos::new,
-          List.of(
-              Mutation.SKIP_PHASE_1,
-              Mutation.DECIDE_ON_MINORITY,
-              Mutation.IGNORE_HIGHER_PROPOSAL,
-              Mutation.KEEP_OWN_VALUE,
-              Mutation.READ_BEFORE_PERMISSION,
-              Mutation.ACCEPT_UNPREPARED,
-              Mutation.FORGET_STRAGGLERS,
-              Mutation.SKIP_PHASE_1_AGAIN,
-              Mutation.FORGET_EARLIER_RUNS,
-              Mutation.PROMISE_ALONE,
-              Mutation.REUSE_PROPOSALS));
+          ProtectedMemoryPaxos::new);
 
   private final ProtectedSlots slots;
 

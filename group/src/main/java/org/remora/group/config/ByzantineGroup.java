@@ -28,10 +28,10 @@ import org.remora.byzantine.log.ByzantineLearner;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.FinalState;
-import org.remora.byzantine.log.Liar;
 import org.remora.byzantine.log.ReplicaBuilder;
 import org.remora.byzantine.log.SessionSeed;
 import org.remora.byzantine.log.SignedNote;
+import org.remora.byzantine.log.spi.LiarProvider;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -44,7 +44,6 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DurableFiles;
-import org.remora.memory.internal.Names;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.SocketGuest;
 import org.slf4j.LoggerFactory;
@@ -515,16 +514,20 @@ public final class ByzantineGroup {
     };
   }
 
-  /** As {@link #joiner()}, for a replica with the behaviour of a {@link Liar}. */
+  /** As {@link #joiner()}, for a replica with a behaviour of the {@link LiarProvider}. */
   public Joiner joiner(String behaviour, Supplier<StateMachine> twin) {
-    if (!Names.all(Liar.class).contains(behaviour)) {
-      throw new GroupException("a liar is one of " + Names.all(Liar.class) + ", not " + behaviour);
+    LiarProvider liars =
+        LiarProvider.find()
+            .orElseThrow(() ->
+                new GroupException(
+                    "a liar needs the artifact org.remora:remora-checking: add it to this program"));
+    if (!liars.behaviours().contains(behaviour)) {
+      throw new GroupException("a liar is one of " + liars.behaviours() + ", not " + behaviour);
     }
     FinalState beginning = beginning();
     return (process, machine, archive, watch) -> {
-      Liar.Running liar =
-          Names.constant(Liar.class, behaviour)
-              .join(log, process, machine, twin, beginning, archive);
+      LiarProvider.Started liar =
+          liars.join(behaviour, log, process, machine, twin, beginning, archive);
       ByzantineReplica replica = liar.replicas().get(0);
       if (liar.replicas().size() == 1) { // Twins can break each other, and then lie on.
         watch.accept(() -> replica.failure().map(ByzantineGroup::reason));

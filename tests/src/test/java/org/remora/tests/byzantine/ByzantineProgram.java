@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineConsensus;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Mutation;
 import org.remora.byzantine.Report;
 import org.remora.byzantine.RotatingOmega;
-import org.remora.byzantine.adversary.Attack;
+import org.remora.checking.adversary.Attack;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.crash.Instance;
 import org.remora.crash.Omega;
 import org.remora.memory.Clock;
@@ -49,7 +49,7 @@ final class ByzantineProgram implements Program {
   static List<Behaviour> behaviours(ByzantineAlgorithm algorithm) {
     List<Behaviour> all = new ArrayList<>(Behaviours.all());
     all.removeAll(Behaviours.colluding()); // CheckCommandTest runs them in the search tier
-    Arrays.stream(org.remora.byzantine.adversary.Behaviour.values())
+    Arrays.stream(org.remora.checking.adversary.Behaviour.values())
         .map(knowing ->
             Behaviour.of(
                 knowing.commandName(),

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineConsensus;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Mutation;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.memory.ForwardingProcess;

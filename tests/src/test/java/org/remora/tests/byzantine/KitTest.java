@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.ByzantineAlgorithm;
-import org.remora.byzantine.Mutation;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.testing.Counterexample;
 import org.remora.testing.Requirement;
 import org.remora.testing.Trial;

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Mutation;
+import org.remora.checking.byzantine.Mutation;
 import org.remora.crash.ScriptedOmega;
 import org.remora.sim.SimWorld;
 import org.remora.testing.Counterexample;
@@ -21,8 +21,8 @@ import org.remora.tests.support.Seeds;
 
 /**
  * The mutations that random executions do not find; a test controls each step here. The module
- * {@code apps} tests that {@code remora check} finds the others, and {@code consensus-byzantine}
- * tests those of the broadcast.
+ * {@code apps} tests that {@code remora check} finds the others, and {@code checking} tests those
+ * of the broadcast.
  */
 class MutationTest {
   /** With the leader {@link SplitLeader}, about one in so many seeds finds a disagreement. */

@@ -10,7 +10,7 @@ import org.remora.checking.AgreeAlgorithm;
 import org.remora.checking.Execution;
 import org.remora.checking.Given;
 import org.remora.checking.Hunt;
-import org.remora.crash.Mutation;
+import org.remora.checking.crash.Mutation;
 import org.remora.testing.Plan;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;

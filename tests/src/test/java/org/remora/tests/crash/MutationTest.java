@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.checking.Execution;
 import org.remora.checking.Given;
 import org.remora.checking.Hunt;
+import org.remora.checking.crash.Mutation;
 import org.remora.crash.CrashAlgorithm;
-import org.remora.crash.Mutation;
 import org.remora.sim.SimWorld;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
@@ -86,7 +86,7 @@ class MutationTest {
   static List<Arguments> rules() {
     List<Arguments> rules = new ArrayList<>();
     for (CrashAlgorithm algorithm : CrashAlgorithm.values()) {
-      for (Mutation mutation : algorithm.mutations()) {
+      for (Mutation mutation : Mutation.of(algorithm)) {
         if (!RARE.contains(algorithm + " " + mutation)) {
           rules.add(Arguments.of(algorithm, mutation));
         }

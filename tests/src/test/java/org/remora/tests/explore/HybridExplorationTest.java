@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.checking.HybridWorld;
-import org.remora.crash.Mutation;
+import org.remora.checking.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
 import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 

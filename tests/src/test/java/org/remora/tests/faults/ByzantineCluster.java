@@ -21,7 +21,7 @@ import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.apps.Main;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.store.StoreSecurity;

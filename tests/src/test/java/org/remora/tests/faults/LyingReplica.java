@@ -4,7 +4,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.remora.admin.Access;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.group.StateLimit;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;

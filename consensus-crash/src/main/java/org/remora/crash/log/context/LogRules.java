@@ -1,6 +1,5 @@
 package org.remora.crash.log.context;
 
-import org.remora.crash.log.LogMutation;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.memory.ProcessContext;
@@ -11,7 +10,7 @@ import org.remora.memory.release.Release;
 /**
  * The safety rules of the log, each with the reason why it must hold. The class also has a few
  * rules that keep {@link ReplicaStatus} accurate. During a rolling restart, operators rely on that
- * status to decide when it is safe to restart the next replica or memory. Each {@link LogMutation}
+ * status to decide when it is safe to restart the next replica or memory. Each {@code LogMutation}
  * breaks exactly one rule, and the checkers must detect the resulting violation.
  */
 public class LogRules {

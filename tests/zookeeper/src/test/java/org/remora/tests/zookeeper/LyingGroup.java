@@ -8,7 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.coordination.CoordinationLiar;
 import org.remora.coordination.CoordinationServer;
 import org.remora.coordination.CoordinationSettings;

@@ -10,7 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import org.apache.zookeeper.server.ServerCnxn;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
-import org.remora.byzantine.log.Liar;
+import org.remora.checking.adversary.Liar;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.LocalCoordination;
 import org.remora.memory.internal.Names;

@@ -68,7 +68,7 @@ public final class ByzantineStoreServer implements AutoCloseable {
 
   /**
    * As above, with a function in place of {@link ByzantineReplica#answer}, such as that of a {@link
-   * org.remora.byzantine.log.Liar}. This server has no other route.
+   * org.remora.checking.adversary.Liar}. This server has no other route.
    */
   public ByzantineStoreServer(
       Function<Value, CompletableFuture<Value>> replica,
