@@ -23,7 +23,6 @@ import org.remora.tests.support.Integration;
  */
 @Integration
 final class FenceTest {
-  private static final long SECONDS_MAX = 30;
   private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;
   private static final Region FENCED = Region.fenced(5, "fenced", 3, 1, 2, 64);
 
