@@ -15,6 +15,8 @@ module org.remora.byzantine {
   exports org.remora.byzantine.common to
       org.remora.checking;
   exports org.remora.byzantine.hybster;
+  exports org.remora.byzantine.jca to
+      org.remora.ordering;
   exports org.remora.byzantine.keys;
   exports org.remora.byzantine.log;
   exports org.remora.byzantine.log.catchup to
@@ -38,6 +40,9 @@ module org.remora.byzantine {
       org.remora.group;
   exports org.remora.byzantine.log.state to
       org.remora.checking;
+  exports org.remora.byzantine.log.tools to
+      org.remora.admin,
+      org.remora.group;
   exports org.remora.byzantine.paxos to
       org.remora.checking;
   exports org.remora.byzantine.pbft;

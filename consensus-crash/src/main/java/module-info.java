@@ -15,10 +15,18 @@ module org.remora.crash {
   exports org.remora.crash.hybrid to
       org.remora.checking;
   exports org.remora.crash.internal to
-      org.remora.byzantine;
+      org.remora.apps,
+      org.remora.byzantine,
+      org.remora.checking;
   exports org.remora.crash.log;
   exports org.remora.crash.log.context to
       org.remora.checking;
+  exports org.remora.crash.log.internal to
+      org.remora.admin,
+      org.remora.coordination,
+      org.remora.group,
+      org.remora.ordering,
+      org.remora.store;
   exports org.remora.crash.log.machine to
       org.remora.byzantine;
   exports org.remora.crash.paxos to

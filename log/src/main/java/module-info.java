@@ -14,5 +14,6 @@ module org.remora.log {
       org.remora.coordination,
       org.remora.crash,
       org.remora.group,
-      org.remora.ordering;
+      org.remora.ordering,
+      org.remora.store;
 }

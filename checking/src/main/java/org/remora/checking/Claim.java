@@ -1,7 +1,7 @@
 package org.remora.checking;
 
 import java.util.List;
-import org.remora.crash.Bounds;
+import org.remora.crash.internal.Bounds;
 
 /**
  * The fault tolerance and the costs that are claimed for an algorithm. The command {@code remora

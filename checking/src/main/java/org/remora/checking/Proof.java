@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Signatures;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.keys.Ed25519;
 import org.remora.byzantine.keys.Ed25519Signer;
 import org.remora.byzantine.keys.Membership;

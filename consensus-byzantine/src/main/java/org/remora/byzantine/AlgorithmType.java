@@ -1,8 +1,8 @@
 package org.remora.byzantine;
 
 import org.remora.byzantine.common.ByzantineRules;
-import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Bounds;
 import org.remora.memory.ProcessContext;
 
 /**

@@ -2,9 +2,12 @@ package org.remora.byzantine;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.byzantine.broadcast.BroadcastRegisters;
+import org.remora.byzantine.cheapquorum.CheapQuorumRegisters;
 import org.remora.byzantine.common.ByzantineRules;
-import org.remora.crash.Bounds;
+import org.remora.byzantine.common.Statement;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Bounds;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
@@ -83,6 +86,7 @@ public enum ByzantineAlgorithm {
   }
 
   /** The faults that the algorithm tolerates, and the delays until it decides. */
+  @SuppressWarnings("exports") // for Remora's own modules alone
   public Bounds bounds() {
     return type.bounds();
   }
@@ -105,9 +109,9 @@ public enum ByzantineAlgorithm {
   }
 
   /**
-   * The domain that a process signs with each {@link Statement} of an instance: a digest of the
-   * group's keys, of this algorithm, and of the run. It invalidates signatures from elsewhere or
-   * from earlier runs. Empty if the signer names no group and the instance no run.
+   * The domain that a process signs with each statement of an instance: a digest of the group's
+   * keys, of this algorithm, and of the run. It invalidates signatures from elsewhere or from
+   * earlier runs. Empty if the signer names no group and the instance no run.
    */
   public Value domain(ByzantineInstance instance, Signer signer) {
     return Statement.domain(instance.run(), commandName(), signer.group());

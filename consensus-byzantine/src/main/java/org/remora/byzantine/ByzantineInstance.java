@@ -38,12 +38,6 @@ public record ByzantineInstance(
   public static final int BROADCASTS_DEFAULT = 4 * 1024;
 
   /**
-   * The offset by which region ids are rotated within those of the instance. Memories store the
-   * regions under these ids, so it must not change.
-   */
-  static final int MOVED = 2;
-
-  /**
    * Checks the ranges. The bound n ≥ 2·f + 1 is checked when the instance is installed.
    *
    * @throws IllegalArgumentException if a number is out of its range
@@ -103,26 +97,6 @@ public record ByzantineInstance(
   public ByzantineInstance withRun(Value name) {
     return new ByzantineInstance(
         number, processes, faults, valueBytes, broadcastsMax, timing, name);
-  }
-
-  /** The id of the leader's region in Cheap Quorum. */
-  int leaderRegion() {
-    return region(0);
-  }
-
-  /** The id of a process's own region in Cheap Quorum. */
-  int cheapQuorumRegion(int process) {
-    return region(process);
-  }
-
-  /** The id of a process's region in the broadcast. */
-  int broadcastRegion(int process) {
-    return region(processes + process);
-  }
-
-  private int region(int place) {
-    int ids = 2 * processes + 1;
-    return ids * number + (place + MOVED) % ids;
   }
 
   /**

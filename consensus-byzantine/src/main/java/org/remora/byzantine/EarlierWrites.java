@@ -3,7 +3,10 @@ package org.remora.byzantine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.remora.byzantine.broadcast.BroadcastRegisters;
+import org.remora.byzantine.cheapquorum.CheapQuorumRegisters;
 import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.MajorityReader;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.cheapquorum.CheapQuorum;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.paxos.LocalEvent;
-import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Bounds;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 

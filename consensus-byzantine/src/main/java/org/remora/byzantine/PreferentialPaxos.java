@@ -3,10 +3,11 @@ package org.remora.byzantine;
 import org.remora.byzantine.broadcast.Protocol;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.common.Context;
+import org.remora.byzantine.common.PriorityRule;
 import org.remora.byzantine.paxos.LocalEvent;
 import org.remora.byzantine.paxos.PreferentialProtocol;
-import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Bounds;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 

@@ -4,8 +4,8 @@ import org.remora.byzantine.broadcast.TrustedLinks;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.paxos.LocalEvent;
 import org.remora.byzantine.paxos.PaxosProtocol;
-import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Bounds;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 

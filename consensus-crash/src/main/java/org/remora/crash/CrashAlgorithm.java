@@ -3,6 +3,7 @@ package org.remora.crash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.remora.crash.internal.Bounds;
 import org.remora.crash.paxos.AlgorithmType;
 import org.remora.crash.paxos.AlignedPaxos;
 import org.remora.crash.paxos.DiskPaxos;
@@ -103,6 +104,7 @@ public enum CrashAlgorithm {
   }
 
   /** The faults that the algorithm tolerates, and the delays until it decides. */
+  @SuppressWarnings("exports") // for Remora's own modules alone
   public Bounds bounds() {
     return type.bounds();
   }

@@ -12,6 +12,7 @@ import org.remora.crash.hybrid.KnownValues;
 import org.remora.crash.hybrid.PlainWords;
 import org.remora.crash.hybrid.RegisterWords;
 import org.remora.crash.hybrid.SwappedWords;
+import org.remora.crash.internal.Bounds;
 import org.remora.crash.internal.Instances;
 import org.remora.memory.Coin;
 import org.remora.memory.LegalChange;
@@ -84,6 +85,7 @@ public final class HybridInstance {
   }
 
   /** The faults that Hybrid Ben-Or tolerates on a complete graph, and its delays. */
+  @SuppressWarnings("exports") // for Remora's own modules alone
   public static Bounds bounds() {
     return HybridBenOr.BOUNDS;
   }

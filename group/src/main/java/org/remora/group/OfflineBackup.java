@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import org.remora.byzantine.log.SharedHistory;
+import org.remora.byzantine.log.tools.SharedHistory;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.MachineList;

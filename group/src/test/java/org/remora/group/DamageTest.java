@@ -11,8 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.LossReport;
+import org.remora.crash.log.internal.LossRecovery;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.OneThread;
 

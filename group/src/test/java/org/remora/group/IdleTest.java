@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.Configuration;
-import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.group.ContextTest.Alarms;
 import org.remora.group.ContextTest.Arm;
 import org.remora.group.ContextTest.Draw;

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.Configuration;
-import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.log.internal.PausingMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;

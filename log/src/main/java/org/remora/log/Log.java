@@ -104,7 +104,7 @@ public interface Log {
   CompletableFuture<@Nullable Void> close();
 
   /**
-   * A capability that not every log has. The Byzantine log has {@link SignedRequests}, {@link
+   * A capability that not every log has. The Byzantine log has {@code SignedRequests}, {@link
    * FaultStatus} and {@code Backups}. The crash log has {@link LeadTransfer}, {@code
    * Reconfigurable}, {@code ClientSessions}, {@code Backups}, {@code LossRecovery} and {@code
    * DetailedStatus}.

@@ -26,7 +26,7 @@ import org.remora.group.GroupException;
 import org.remora.group.Replicated;
 import org.remora.group.Service;
 import org.remora.log.FaultStatus;
-import org.remora.log.SignedRequests;
+import org.remora.log.internal.SignedRequests;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;

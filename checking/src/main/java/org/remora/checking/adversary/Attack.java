@@ -3,7 +3,7 @@ package org.remora.checking.adversary;
 import java.util.List;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;

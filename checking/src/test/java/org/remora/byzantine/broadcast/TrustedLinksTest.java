@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.BroadcastRegisters;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Contexts;
 import org.remora.memory.Costs;

@@ -13,6 +13,7 @@ import org.remora.byzantine.log.CheckedScene.Quirky;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.tools.SharedHistory;
 import org.remora.checking.byzantine.BrokenRule;
 import org.remora.log.LogStatus.Health;
 import org.remora.memory.Archive.Resolution;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.format.CertificateRecord;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.byzantine.Signatures;
+import org.remora.byzantine.common.Signatures;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.rules.Rule;
+import org.remora.byzantine.log.tools.LeadRequest;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;

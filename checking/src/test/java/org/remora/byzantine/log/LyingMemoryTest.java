@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.LyingMemories.Face;
 import org.remora.byzantine.log.LyingMemories.Incarnations;
 import org.remora.byzantine.log.LyingMemories.Reads;

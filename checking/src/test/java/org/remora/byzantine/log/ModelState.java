@@ -9,7 +9,7 @@ import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;

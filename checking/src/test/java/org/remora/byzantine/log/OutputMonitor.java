@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.CertificateRecord;

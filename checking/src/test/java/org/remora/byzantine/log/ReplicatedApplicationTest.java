@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.view.ReplicatedApplication;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;

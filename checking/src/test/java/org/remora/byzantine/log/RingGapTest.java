@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;

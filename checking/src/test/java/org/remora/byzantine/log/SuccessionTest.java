@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Message;

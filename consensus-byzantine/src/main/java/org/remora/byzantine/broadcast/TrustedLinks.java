@@ -7,12 +7,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.Findings;
-import org.remora.byzantine.Statement;
 import org.remora.byzantine.broadcast.HistoryMessage.Event;
 import org.remora.byzantine.broadcast.HistoryMessage.Output;
 import org.remora.byzantine.common.ByzantineRules;
 import org.remora.byzantine.common.Context;
+import org.remora.byzantine.common.Findings;
+import org.remora.byzantine.common.Statement;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 

@@ -3,7 +3,6 @@ package org.remora.byzantine.common;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Abort;
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Signed;
 import org.remora.crash.Consensus;
 import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Instance;

@@ -1,6 +1,5 @@
 package org.remora.byzantine.common;
 
-import org.remora.byzantine.Statement;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;

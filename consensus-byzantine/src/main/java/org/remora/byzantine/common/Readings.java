@@ -2,7 +2,6 @@ package org.remora.byzantine.common;
 
 import java.util.List;
 import java.util.Map;
-import org.remora.byzantine.MajorityReader;
 import org.remora.memory.Value;
 
 /**

@@ -1,8 +1,6 @@
 package org.remora.byzantine.common;
 
 import org.remora.byzantine.ByzantineInstance;
-import org.remora.byzantine.Certificate;
-import org.remora.byzantine.Signed;
 
 /** The size of a quorum, and upper bounds on the sizes of encoded values. */
 public final class Sizes {

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.hybster.HybsterViewChange.Prepared;
 import org.remora.byzantine.hybster.TrustedCounter.Certified;
 import org.remora.memory.Value;

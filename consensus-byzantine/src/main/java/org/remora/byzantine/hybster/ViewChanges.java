@@ -8,16 +8,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.hybster.HybsterViewChange.Content;
 import org.remora.byzantine.hybster.HybsterViewChange.Link;
 import org.remora.byzantine.hybster.HybsterViewChange.Prepared;
 import org.remora.byzantine.hybster.HybsterViewChange.Purpose;
 import org.remora.byzantine.hybster.TrustedCounter.Position;
 import org.remora.byzantine.log.ByzantineLog;
-import org.remora.byzantine.log.ReplicatedApplication;
-import org.remora.byzantine.replica.Execution;
-import org.remora.byzantine.replica.Packet;
+import org.remora.byzantine.view.Execution;
+import org.remora.byzantine.view.Packet;
+import org.remora.byzantine.view.ReplicatedApplication;
 import org.remora.memory.Value;
 
 /**

@@ -1,6 +1,7 @@
 package org.remora.byzantine.keys;
 
 import java.security.Provider;
+import org.remora.byzantine.jca.NativeProviders;
 
 /**
  * An implementation of Ed25519 [RFC 8032], from Bouncy Castle or from a JCA provider. Thread-safe.

@@ -189,7 +189,9 @@ public final class ByzantineClient {
   }
 
   /** Signs for a client; throws if the log cannot have one with this number. */
-  static Proofs proofs(ByzantineLog log, int number, Signer signer, ByzantineLogRules rules) {
+  @SuppressWarnings("exports") // for Remora's own modules alone
+  public static Proofs proofs(
+      ByzantineLog log, int number, Signer signer, ByzantineLogRules rules) {
     boolean mayBeAdded =
         signer.key().length() > 0 && (log.administrator() > 0 || log.predecessor().length() > 0);
     if (number < 1 || number > (mayBeAdded ? Integer.MAX_VALUE - log.processes() : log.clients())) {

@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Statement;
 import org.remora.byzantine.common.GroupChecks;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.disk.LastEntry;
@@ -472,7 +472,7 @@ public record ByzantineLog(
    *
    * @param group as of {@link org.remora.memory.Signer#group}
    */
-  Value identity(Value group) {
+  public Value identity(Value group) {
     return Statement.digest(new ValueWriter().putInt(VERSION).putBytes(name(group)).toValue());
   }
 
@@ -481,7 +481,7 @@ public record ByzantineLog(
    * versions of the protocol, so a log of one version can succeed that of another. In version 2 it
    * was the identity, too.
    */
-  Value name(Value group) {
+  public Value name(Value group) {
     Value name = Value.of("Remora byzantine log 3".getBytes(StandardCharsets.US_ASCII));
     ValueWriter settings =
         new ValueWriter()
@@ -516,7 +516,8 @@ public record ByzantineLog(
   }
 
   /** Checks the signatures of this log for a reader that is neither a replica nor a client. */
-  Proofs verifier(Signer signer) {
+  @SuppressWarnings("exports") // for Remora's own modules alone
+  public Proofs verifier(Signer signer) {
     return new Proofs(config(), 0, signer, identity(signer.group()), ByzantineLogRules.KEPT);
   }
 

@@ -182,12 +182,13 @@ public final class FinalState implements FinalParts {
   }
 
   /** Whether the log that has ended names this log as its successor. */
-  boolean names(Value log) {
+  public boolean names(Value log) {
     return successor != null && successor.identity().equals(log);
   }
 
   /** The state, for the replicas of the successor. */
-  RequestExecutor.Predecessor state() {
+  @SuppressWarnings("exports") // for Remora's own modules alone
+  public RequestExecutor.Predecessor state() {
     return new RequestExecutor.Predecessor(log.config(), snapshot);
   }
 }

@@ -3,7 +3,7 @@ package org.remora.byzantine.log;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Snapshot;

@@ -5,19 +5,21 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.remora.byzantine.Finding;
-import org.remora.log.SignedRequests;
+import org.remora.byzantine.view.ViewProtocol;
+import org.remora.log.internal.SignedRequests;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.internal.Calls;
 
 /**
- * One replica of a Byzantine log whose entries are ordered by a view-based protocol such as PBFT
- * ({@link ViewProtocol}).
+ * One replica of a Byzantine log whose entries are ordered by a view-based protocol, PBFT or
+ * Hybster.
  *
  * <p>All methods may be called from any thread. The futures that the methods return complete on the
  * process's event loop. So a callback on such a future must be short. Waiting there for another
  * future of this replica throws an {@link IllegalStateException}.
  */
+@SuppressWarnings("exports") // only Remora's own modules name the protocol and SignedRequests
 public final class ViewReplica implements SignedRequests {
   private final ProcessContext process;
   private final ViewProtocol protocol;

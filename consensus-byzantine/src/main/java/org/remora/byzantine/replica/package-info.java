@@ -1,10 +1,4 @@
-/**
- * The code that PBFT and Hybster share: messages, checkpoints, state transfer.
- *
- * <p>Start with {@link org.remora.byzantine.replica.ViewProtocol}, the base class of both
- * protocols. It sends {@code Packet}s, and passes committed batches to {@code Execution}.
- * Applications use a {@link org.remora.byzantine.replica.ViewReplica}.
- */
+/** A replica of PBFT or Hybster, as an application uses it. */
 @NullMarked
 package org.remora.byzantine.replica;
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.pbft.PbftViewChange.Beginning;
 import org.remora.byzantine.pbft.PbftViewChange.Known;
 import org.remora.byzantine.pbft.PbftViewChange.Signed;

@@ -21,6 +21,7 @@ import org.remora.crash.log.context.RingPadding;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.internal.LossRecovery;
 import org.remora.crash.log.leader.DiskComparison;
 import org.remora.crash.log.leader.FeatureProposer;
 import org.remora.crash.log.leader.LeaderTerm;

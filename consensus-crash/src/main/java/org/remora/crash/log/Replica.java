@@ -14,11 +14,15 @@ import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.format.Addresses;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Membership;
-import org.remora.log.AddressBook;
+import org.remora.crash.log.internal.ClientSessions;
+import org.remora.crash.log.internal.DetailedStatus;
+import org.remora.crash.log.internal.LossRecovery;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.log.LeadTransfer;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
+import org.remora.log.internal.AddressBook;
 import org.remora.log.internal.Arguments;
 import org.remora.log.internal.Meters;
 import org.remora.log.internal.ReleaseExchange;
@@ -40,6 +44,7 @@ import org.remora.memory.internal.LoopFuture;
  * at most once. A future that completes normally holds the result of applying the command at its
  * position in the log.
  */
+@SuppressWarnings("exports") // only Remora's own modules name some of these interfaces
 public final class Replica
     implements Log,
         Reconfigurable,

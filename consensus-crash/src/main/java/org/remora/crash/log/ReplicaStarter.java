@@ -13,7 +13,8 @@ import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
-import org.remora.log.AddressBook;
+import org.remora.crash.log.internal.LoggingListener;
+import org.remora.log.internal.AddressBook;
 import org.remora.memory.Archive;
 import org.remora.memory.Node;
 import org.remora.memory.Region;
@@ -85,7 +86,7 @@ public final class ReplicaStarter {
     return this;
   }
 
-  /** The listener for the events of the replica; a {@link LoggingListener} by default. */
+  /** The listener for the events of the replica; the default logs them. */
   public ReplicaStarter listener(ReplicaListener newListener) {
     listener = Objects.requireNonNull(newListener);
     return this;
@@ -116,6 +117,7 @@ public final class ReplicaStarter {
   }
 
   /** The follower of the addresses that the log decides; by default they have no effect. */
+  @SuppressWarnings("exports") // for Remora's own modules alone
   public ReplicaStarter addresses(AddressBook.Follower newFollower) {
     follower = Objects.requireNonNull(newFollower);
     return this;

@@ -1,9 +1,9 @@
 package org.remora.crash.paxos;
 
 import java.util.Optional;
-import org.remora.crash.Bounds;
 import org.remora.crash.Instance;
 import org.remora.crash.Omega;
+import org.remora.crash.internal.Bounds;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;

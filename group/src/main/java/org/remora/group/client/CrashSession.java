@@ -19,8 +19,8 @@ import org.remora.memory.platform.Platform;
 
 /**
  * A client's session in the crash log. One call with commands is under way at a time, and it begins
- * with the oldest unanswered one, as {@link org.remora.crash.log.ClientSessions#appendInOrder}
- * demands.
+ * with the oldest unanswered one, as {@link
+ * org.remora.crash.log.internal.ClientSessions#appendInOrder} demands.
  */
 final class CrashSession implements Session {
   static final int COMMANDS_MAX = 512;

@@ -36,7 +36,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.log.Log;
-import org.remora.log.SignedRequests;
+import org.remora.log.internal.SignedRequests;
 import org.remora.memory.Archive;
 import org.remora.memory.Node;
 import org.remora.memory.Region;

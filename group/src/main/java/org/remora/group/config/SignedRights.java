@@ -3,7 +3,7 @@ package org.remora.group.config;
 import java.util.List;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.ByzantineLog;
-import org.remora.byzantine.log.RequestContents;
+import org.remora.byzantine.log.tools.RequestContents;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.Configuration;
-import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.Links;

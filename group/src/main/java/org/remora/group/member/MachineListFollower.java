@@ -18,7 +18,7 @@ import org.remora.group.config.MachineList;
 import org.remora.group.config.MachineListFiles;
 import org.remora.group.config.Seat;
 import org.remora.group.config.Starts;
-import org.remora.log.AddressBook;
+import org.remora.log.internal.AddressBook;
 import org.remora.memory.Links;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
-import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.group.Service;
 import org.remora.group.spi.Supervision;
 import org.remora.log.Log;

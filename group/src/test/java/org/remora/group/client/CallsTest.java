@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.CheckedMachine;
-import org.remora.crash.log.ClientSessions;
+import org.remora.crash.log.internal.ClientSessions;
 import org.remora.group.Client;
 import org.remora.group.Command;
 import org.remora.group.Context;

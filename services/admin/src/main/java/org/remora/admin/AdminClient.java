@@ -262,7 +262,7 @@ public final class AdminClient {
   /**
    * Lets the log continue after a majority of the memories has lost its contents. Commands that
    * were acknowledged may be missing afterwards; see {@link
-   * org.remora.crash.log.LossRecovery#acceptLoss}.
+   * org.remora.crash.log.internal.LossRecovery#acceptLoss}.
    *
    * @param entry only changes after this entry may be missing
    * @return the numbers of the replicas that did not answer, or refused: see {@link #silence}

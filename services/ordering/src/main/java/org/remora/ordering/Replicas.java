@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.memory.ProcessSet;

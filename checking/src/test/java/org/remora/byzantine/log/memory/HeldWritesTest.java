@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.Mutants;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.format.Config;

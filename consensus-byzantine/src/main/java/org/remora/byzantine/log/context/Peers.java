@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.Findings;
+import org.remora.byzantine.common.Findings;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.memory.Clock;

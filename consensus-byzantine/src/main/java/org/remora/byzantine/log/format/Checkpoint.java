@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.format;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;

@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.format;
 
 import java.util.List;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.registers.OwnSlot;

@@ -3,7 +3,7 @@ package org.remora.byzantine.log.format;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;

@@ -3,7 +3,7 @@ package org.remora.byzantine.log.format;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 

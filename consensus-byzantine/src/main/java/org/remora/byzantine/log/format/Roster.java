@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.format;
 
 import java.util.function.IntFunction;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 

@@ -2,7 +2,7 @@ package org.remora.byzantine.log.learner;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.catchup.ChunkFetcher;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;

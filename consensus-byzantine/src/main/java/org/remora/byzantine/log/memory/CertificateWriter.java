@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Certificate;
+import org.remora.byzantine.common.Certificate;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;

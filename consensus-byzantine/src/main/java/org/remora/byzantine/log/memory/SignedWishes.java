@@ -1,8 +1,8 @@
 package org.remora.byzantine.log.memory;
 
 import java.util.Arrays;
-import org.remora.byzantine.Signatures;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Signatures;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.ReplicaPart;
 import org.remora.byzantine.log.disk.Disk;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
+import org.remora.byzantine.common.Signatures;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;

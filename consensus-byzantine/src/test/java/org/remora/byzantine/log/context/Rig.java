@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.context;
 
 import java.util.List;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;

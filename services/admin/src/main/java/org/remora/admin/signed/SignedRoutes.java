@@ -32,7 +32,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.SignedRights;
 import org.remora.group.config.Successions;
 import org.remora.group.spi.Supervision;
-import org.remora.log.SignedRequests;
+import org.remora.log.internal.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.ClientIdentity;

@@ -33,7 +33,7 @@ import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Configuration.Change;
-import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.internal.Reconfigurable;
 import org.remora.log.Log;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;

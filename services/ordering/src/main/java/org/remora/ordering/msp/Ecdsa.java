@@ -30,7 +30,7 @@ import org.bouncycastle.crypto.signers.ECDSASigner;
 import org.bouncycastle.crypto.signers.HMacDSAKCalculator;
 import org.bouncycastle.crypto.signers.StandardDSAEncoding;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.keys.NativeProviders;
+import org.remora.byzantine.jca.NativeProviders;
 import org.slf4j.LoggerFactory;
 
 /**

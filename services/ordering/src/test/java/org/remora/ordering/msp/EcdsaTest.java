@@ -22,7 +22,7 @@ import org.bouncycastle.crypto.signers.StandardDSAEncoding;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.byzantine.keys.NativeProviders;
+import org.remora.byzantine.jca.NativeProviders;
 import org.remora.tests.support.Seeds;
 
 class EcdsaTest {

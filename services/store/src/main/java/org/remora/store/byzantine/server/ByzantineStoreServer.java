@@ -14,7 +14,7 @@ import org.remora.admin.signed.SignedRoutes;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.group.Member;
 import org.remora.log.Log;
-import org.remora.log.SignedRequests;
+import org.remora.log.internal.SignedRequests;
 import org.remora.memory.Value;
 import org.remora.socket.ClientIdentity;
 import org.remora.store.StoreSecurity;

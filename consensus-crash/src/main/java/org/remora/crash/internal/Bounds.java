@@ -1,4 +1,4 @@
-package org.remora.crash;
+package org.remora.crash.internal;
 
 /**
  * How many faults an algorithm tolerates, and how fast it decides, as published.

@@ -1,10 +1,10 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.ByzantineInstance;
 import org.remora.memory.Clock;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;

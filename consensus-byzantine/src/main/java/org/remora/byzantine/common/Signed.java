@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;

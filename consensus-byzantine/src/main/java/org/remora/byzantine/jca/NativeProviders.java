@@ -1,4 +1,4 @@
-package org.remora.byzantine.keys;
+package org.remora.byzantine.jca;
 
 import java.security.Provider;
 import java.security.Security;

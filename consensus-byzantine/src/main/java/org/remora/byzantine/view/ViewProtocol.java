@@ -1,14 +1,13 @@
-package org.remora.byzantine.replica;
+package org.remora.byzantine.view;
 
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.Findings;
-import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Findings;
+import org.remora.byzantine.common.Statement;
 import org.remora.byzantine.log.ByzantineLog;
-import org.remora.byzantine.log.ReplicatedApplication;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.crash.log.StateMachine;

@@ -1,5 +1,8 @@
-package org.remora.byzantine.log;
+package org.remora.byzantine.log.tools;
 
+import org.remora.byzantine.log.ByzantineClient;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.rules.ActiveSets;

@@ -1,4 +1,4 @@
-package org.remora.byzantine.log;
+package org.remora.byzantine.log.tools;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,6 +12,8 @@ import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.disk.StoredHistories;
 import org.remora.byzantine.log.disk.StoredHistories.Link;

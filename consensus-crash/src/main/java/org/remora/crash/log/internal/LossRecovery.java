@@ -1,6 +1,8 @@
-package org.remora.crash.log;
+package org.remora.crash.log.internal;
 
 import java.util.concurrent.CompletableFuture;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.LossReport;
 import org.remora.log.Log;
 
 /** The {@linkplain Log#feature feature} of going on after most members have lost their data. */

@@ -1,7 +1,8 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.hash.Sha256;

@@ -1,7 +1,10 @@
-package org.remora.crash.log;
+package org.remora.crash.log.internal;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.ReplicatedLog;
 import org.remora.log.Log;
 
 /** The {@linkplain Log#feature feature} of changing the members and the size of a running log. */

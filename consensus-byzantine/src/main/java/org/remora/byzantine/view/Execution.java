@@ -1,4 +1,4 @@
-package org.remora.byzantine.replica;
+package org.remora.byzantine.view;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,13 +7,12 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.Findings;
-import org.remora.byzantine.Signatures;
-import org.remora.byzantine.Statement.Kind;
+import org.remora.byzantine.common.Certificate;
+import org.remora.byzantine.common.Findings;
+import org.remora.byzantine.common.Signatures;
+import org.remora.byzantine.common.Statement.Kind;
 import org.remora.byzantine.log.ByzantineLog;
-import org.remora.byzantine.log.ReplicatedApplication;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;

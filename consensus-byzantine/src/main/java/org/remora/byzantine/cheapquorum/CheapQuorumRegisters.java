@@ -1,5 +1,9 @@
-package org.remora.byzantine;
+package org.remora.byzantine.cheapquorum;
 
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.common.Certificate;
+import org.remora.byzantine.common.RegionIds;
+import org.remora.byzantine.common.Signed;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
@@ -42,7 +46,7 @@ public final class CheapQuorumRegisters {
   public static Region leaderRegion(ByzantineInstance instance) {
     int n = instance.processes();
     return Region.of(
-            instance.leaderRegion(),
+            RegionIds.leader(instance),
             "leader",
             1,
             Sizes.signedBytes(instance.valueBytes()),
@@ -55,7 +59,7 @@ public final class CheapQuorumRegisters {
   public static Region region(ByzantineInstance instance, int owner) {
     int n = instance.processes();
     return Region.of(
-            instance.cheapQuorumRegion(owner),
+            RegionIds.cheapQuorum(instance, owner),
             "quorum" + owner,
             REGISTERS,
             Math.max(

@@ -1,6 +1,7 @@
-package org.remora.log;
+package org.remora.log.internal;
 
 import java.util.concurrent.CompletableFuture;
+import org.remora.log.Log;
 import org.remora.memory.Value;
 
 /** The {@linkplain Log#feature feature} of serving clients that trust no single replica. */

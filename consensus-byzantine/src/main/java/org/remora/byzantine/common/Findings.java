@@ -1,9 +1,10 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
 import org.remora.memory.ProcessContext;
 
 /**

@@ -1,4 +1,4 @@
-package org.remora.byzantine.replica;
+package org.remora.byzantine.view;
 
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.ChunkFetcher;

@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import java.util.Map;
 import java.util.SortedMap;

@@ -1,7 +1,9 @@
-package org.remora.byzantine.log;
+package org.remora.byzantine.log.tools;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;

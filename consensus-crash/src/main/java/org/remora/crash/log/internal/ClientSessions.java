@@ -1,7 +1,9 @@
-package org.remora.crash.log;
+package org.remora.crash.log.internal;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.SessionEndedException;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 

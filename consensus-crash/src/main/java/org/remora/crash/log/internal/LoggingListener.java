@@ -1,5 +1,9 @@
-package org.remora.crash.log;
+package org.remora.crash.log.internal;
 
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.ReplicaListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

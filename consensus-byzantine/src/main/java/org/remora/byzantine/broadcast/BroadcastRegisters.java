@@ -1,7 +1,7 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
-import org.remora.byzantine.broadcast.BroadcastNotation;
-import org.remora.byzantine.broadcast.HistoryMessage;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.common.RegionIds;
 import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
@@ -43,7 +43,7 @@ public final class BroadcastRegisters {
     int n = instance.processes();
     int bytes = HistoryMessage.bytes(instance);
     return Region.of(
-            instance.broadcastRegion(owner),
+            RegionIds.broadcast(instance, owner),
             "broadcast" + owner,
             Math.multiplyExact(PER_BROADCAST * n, instance.broadcastsMax()),
             Math.max(Sizes.signedBytes(bytes), Sizes.certificateBytes(bytes, n)),

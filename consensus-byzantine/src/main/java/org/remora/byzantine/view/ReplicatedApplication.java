@@ -1,4 +1,4 @@
-package org.remora.byzantine.log;
+package org.remora.byzantine.view;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -8,7 +8,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
+import org.remora.byzantine.common.Signatures;
+import org.remora.byzantine.log.ByzantineClient;
+import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Checkpoint;

@@ -1,7 +1,9 @@
-package org.remora.crash.log;
+package org.remora.crash.log.internal;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.Log;
 import org.remora.memory.Value;
 

@@ -1,7 +1,8 @@
-package org.remora.log;
+package org.remora.log.internal;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.remora.log.Log;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 

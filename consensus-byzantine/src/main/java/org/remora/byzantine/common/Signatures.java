@@ -1,8 +1,7 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.remora.byzantine.common.ByzantineRules;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
