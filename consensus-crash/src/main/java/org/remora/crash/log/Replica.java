@@ -511,6 +511,11 @@ public final class Replica
     });
   }
 
+  /** As {@link ReplicaStarter#switchFeatures}; before the first {@link #acceptedAt}. */
+  void switchFeatures() {
+    process.execute(core.releases::start);
+  }
+
   /** As {@link ReplicaStarter#identity}; before the first {@link #acceptedAt}. */
   void identify(LogIdentity identity, String founded) {
     identification =

@@ -177,7 +177,7 @@ public final class ReplicaStarter {
         ReplicatedLog.joinUnder(
             node, detector, machine, settings, members, listener, archive, rules, true);
     if (switchesFeatures) {
-      node.execute(replica.core.releases::start); // before the memories' answers let it lead
+      replica.switchFeatures(); // before the memories' answers let it lead
     }
     if (identity != null) {
       replica.identify(identity, founded);
