@@ -67,8 +67,8 @@ public final class ByzantineStoreServer implements AutoCloseable {
   }
 
   /**
-   * As above, with a function in place of {@link ByzantineReplica#answer}, such as that of a {@link
-   * org.remora.checking.adversary.Liar}. This server has no other route.
+   * As above, with a function in place of {@link ByzantineReplica#answer}, such as that of a liar.
+   * This server has no other route.
    */
   public ByzantineStoreServer(
       Function<Value, CompletableFuture<Value>> replica,
