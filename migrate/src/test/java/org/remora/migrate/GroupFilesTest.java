@@ -6,8 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.constructor.StandardConstructor;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 class GroupFilesTest {
   private static final LoadSettings SETTINGS = LoadSettings.builder().build();
@@ -15,7 +17,9 @@ class GroupFilesTest {
   private final List<String> ignored = new ArrayList<>();
 
   private String upgraded(String text) {
-    var file = new Compose(SETTINGS).composeString(text);
+    var file =
+        new Composer(SETTINGS, new ParserImpl(SETTINGS, new StreamReader(SETTINGS, text)))
+            .getSingleNode();
     GroupFiles.upgrade(file.orElseThrow(), ignored::add);
     return String.valueOf(new StandardConstructor(SETTINGS).constructSingleDocument(file));
   }

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.Ed25519;
 import org.remora.byzantine.keys.Ed25519Signer;
@@ -45,6 +44,7 @@ import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
+import org.remora.migrate.ByzantineGroups;
 import org.remora.socket.SocketGuest;
 import org.slf4j.LoggerFactory;
 
@@ -438,13 +438,10 @@ public final class ByzantineGroup {
     return "memory-" + memory + "-" + region().name() + ".started";
   }
 
-  /** The name that version 2 of the protocol gave to that file. */
-  String earlierStartFile(int memory) {
-    CRC32C name = new CRC32C();
-    name.update(verifier().group().asBuffer());
-    name.update(log.number());
-    name.update(log.run().asBuffer());
-    return "memory-" + memory + "-%08x.started".formatted(name.getValue());
+  /** As {@link ByzantineGroups#refuseVersion2}. */
+  void refuseEarlierMemory(int memory, Function<String, Path> place) throws IOException {
+    ByzantineGroups.refuseVersion2(
+        memory, verifier().group().asBuffer(), log.number(), log.run().asBuffer(), place);
   }
 
   /** The log. */

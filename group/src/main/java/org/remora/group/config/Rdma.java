@@ -58,17 +58,13 @@ public final class Rdma {
   private static Host byzantineMemory(
       GroupFile file, ByzantineGroup group, int number, MemorySettings given) throws IOException {
     int processes = file.firstReplicas();
+    group.refuseEarlierMemory(number, name -> startFile(file, given, name));
     MemoryStart first = MemoryStart.prepare(file, group, number, given);
     MemoryHost.Settings settings =
         settings(number, processes, processes, given, authentication(file, processes + number))
             .definers(ProcessSet.none())
             .regions(List.of(group.region()))
             .firstStartFile(startFile(file, given, group.firstStartFile(number)));
-    Path earlier = startFile(file, given, group.earlierStartFile(number));
-    if (Files.exists(earlier)) {
-      settings.incarnationFile(
-          earlier); // A log of protocol version 2 cannot take up an emptied memory.
-    }
     try {
       Host host = start(settings, file, number, given, file.memories().size() > 2);
       first.started();

@@ -37,14 +37,12 @@ public record Replacement(
   /** The keys of a replica's addresses in the group file. */
   public static final List<String> ADDRESSES = List.of("listen", "clients", "admin", "learners");
 
-  /** Earlier releases read only the last line with the name "key", so they skip these lines. */
   static final String SIGNED = "key signed ";
 
   private static final String REVOKED = "key revoked ";
 
   private static final String LYING = "lying-memories";
 
-  /** Earlier releases know only "with a new", and treat the others as a hand-over. */
   private static final Pattern TITLE =
       Pattern.compile(
           "a successor (with a new|with a further|without) (?:replica ([0-9]+))?(?: and )?(?:memory ([0-9]+))?");

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * The file {@code .run} in a replica's store: the format's version, and the epoch of the last
  * {@link Run}. With it, a restarted replica is the newer run even if its clock went back. The
  * memories would say so too, but may answer too late, and the replica would then stop as if it had
- * been replaced. Safety does not depend on the file. Earlier releases ignore it.
+ * been replaced. Safety does not depend on the file.
  */
 final class RunFile {
   private static final Pattern FORMAT = Pattern.compile("1 ([0-9]{1,18})\n");

@@ -3,7 +3,6 @@ package org.remora.group.config;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,12 +139,7 @@ public final class Starts {
       throws IOException {
     // The host defines the region. Otherwise a liar could define it first, and differently.
     settings.definers(ProcessSet.none());
-    Path earlier = besideMemory(file, given, group.earlierStartFile(number));
-    if (Files.exists(earlier)) {
-      // A memory of protocol version 2 serves its journal until the hand-over, and never restarts
-      // empty.
-      return settings.incarnationFile(earlier).start();
-    }
+    group.refuseEarlierMemory(number, name -> besideMemory(file, given, name));
     settings.regions(List.of(group.region()));
     if (file.memories().size() > 2) {
       settings.replacesDamagedJournal(); // The others are a majority, and take the memory up again.
@@ -349,29 +343,11 @@ public final class Starts {
   }
 
   private static Archive archive(GroupFile file, int self, Path store) throws IOException {
-    if (!file.stores().impliesStore(self)) {
-      if (!file.stores().namesStore(self)) {
-        createDirectory(store);
-        Ownership.claimDefaultDirectory(file);
-      }
-      return open(file, store);
+    if (!file.stores().impliesStore(self) && !file.stores().namesStore(self)) {
+      createDirectory(store);
+      Ownership.claimDefaultDirectory(file);
     }
-    try {
-      return open(file, store);
-    } catch (IOException e) {
-      if (Files.exists(store)) {
-        throw e;
-      }
-      // Replicas of release 0.1 had no stores, so their group file may be in a read-only directory.
-      LoggerFactory.getLogger(Starts.class)
-          .warn(
-              "replica {} cannot use its store directory, so it does not save its state to disk:"
-                  + " {}. Set another store directory for it in {}",
-              self,
-              e.getMessage(),
-              file);
-      return Archive.NONE;
-    }
+    return open(file, store);
   }
 
   private static FileArchive open(GroupFile file, Path store) throws IOException {

@@ -1,6 +1,5 @@
 package org.remora.tests.upgrade;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -143,19 +142,20 @@ class EarlierGroupsTest {
     assertThat(store.run("get", "colour")).isEqualTo("green");
   }
 
-  /** The name of the incarnation file and the log's region both follow from the group file. */
+  /** Also without its journal, because it would then begin an empty log. */
   @Test
-  void aMemoryOfAByzantineStoreStartsWithItsJournalOnly() throws Exception {
+  void aMemoryOfAByzantineStoreIsRefusedWithTheRemedy() throws Exception {
     unpackByzantineGroup();
+    Path journal = directory.resolve("memory-1.store");
+    byte[] recorded = Files.readAllBytes(journal);
     Jvm memory = jvms.remora(MEMORY);
-    assertThat(memory.readLine()).startsWith("memory 1 listens");
-    memory.stop();
+    memory.awaitExit(2);
+    assertThat(memory.errors()).contains("release 0.2", "hand-over");
+    assertThat(journal).hasBinaryContent(recorded);
 
-    Files.delete(directory.resolve("memory-1.store"));
-    Jvm emptied = jvms.remora(MEMORY);
-    assertThat(emptied.process().inputReader(UTF_8).readLine()).isNull();
-    emptied.awaitExit(2);
-    assertThat(emptied.errors()).contains("has lost its contents");
+    Files.delete(journal);
+    jvms.remora(MEMORY).awaitExit(2);
+    assertThat(journal).doesNotExist();
   }
 
   private void unpackByzantineGroup() throws Exception {
