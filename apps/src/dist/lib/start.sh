@@ -135,8 +135,7 @@ start() {
     options+=(-XX:SharedArchiveFile="$classes" '-Xlog:cds*=off' -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
   fi
   case ${1:-} in
-    # A user may have kept the folder of an earlier release, which lacks this file.
-    client) [ ! -e "$conf/client.options" ] || add_options "$conf/client.options" ;;
+    client) add_options "$conf/client.options" ;;
     replica | memory | coordination | up | node)
       local files=("$conf/server.options")
       if uses_rdma "$@"; then files+=("$conf/rdma.options"); fi

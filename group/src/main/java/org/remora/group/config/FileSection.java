@@ -157,7 +157,7 @@ public enum FileSection {
       memories that a quorum can spare: 2 of 7 replicas, not 3. `init` writes `true` where replicas \
       and memories share their machines. Only a successor changes it.
       features | none | names | The [features](../UPGRADING.md#features) that are on from the first \
-      entry, so that no liar keeps them off. With `service-rules`, a typed service applies no \
+      entry. The others are switched on by later entries. With `service-rules`, a typed service applies no \
       command before f + 1 replicas have founded it. `init` writes all. It cannot be changed.
       timeout-millis | 200 | milliseconds | The time without a decision after which a replica asks \
       for another leader; at most 60,000. It may change with a rolling restart.

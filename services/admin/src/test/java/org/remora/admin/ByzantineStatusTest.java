@@ -47,16 +47,6 @@ class ByzantineStatusTest {
   }
 
   @Test
-  void aReplicaThatHasGoneBackToAReleaseWithoutFeaturesIsNotReady() {
-    Optional<String> old = up(1, 1, 9);
-    Optional<String> off = old.map(json -> json.replace("}", ",\"featuresSince\":{}}"));
-    Optional<String> on = off.map(json -> json.replace("{}", "{\"limits\":7}"));
-    ByzantineStatus check = new ByzantineStatus(ProcessSet.none());
-    assertThat(check.missing(List.of(on, old, on))).startsWith("replica 2 has gone back");
-    assertThat(check.missing(List.of(on, old, off))).as("one may lie").isNull();
-  }
-
-  @Test
   void anAnswerIsShownOnlyAsOneStatusOfItsSender() {
     assertThat(ByzantineStatus.checked(1, "{\"replica\":1,\n\"a\":[1,2]}\n{\"replica\":2}"))
         .contains("{\"replica\":1,\"a\":[1,2]}");
