@@ -27,6 +27,7 @@ import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
+import org.remora.tests.support.SlowOverRdma;
 
 /**
  * The replicated log of three replicas and three memories that stop and restart, over any
@@ -119,6 +120,7 @@ public abstract class RemoteLogConformance {
   }
 
   @Test
+  @SlowOverRdma
   void waitingOnTheEventLoopThrowsAndClosingIgnoresInterrupts() throws Exception {
     startAll();
     append(3);
@@ -198,6 +200,7 @@ public abstract class RemoteLogConformance {
   }
 
   @Test
+  @SlowOverRdma
   void everyMemoryLosesItsContentsInTurnAndTheLogDoesNot() throws Exception {
     startAll();
     append(100);
@@ -233,6 +236,7 @@ public abstract class RemoteLogConformance {
   }
 
   @Test
+  @SlowOverRdma
   void aThreadThatPollsCompletesItsOwnAppends() throws Exception {
     startAll();
     append(3);
@@ -254,6 +258,7 @@ public abstract class RemoteLogConformance {
   }
 
   @Test
+  @SlowOverRdma
   void aProcessIsClosedWhileAThreadPolls() throws Exception {
     startAll();
     AtomicBoolean closed = new AtomicBoolean();
@@ -274,6 +279,7 @@ public abstract class RemoteLogConformance {
   }
 
   @Test
+  @SlowOverRdma
   void entriesThatNoMessageCarriesAreRefused() throws Exception {
     startAll();
     assertThatThrownBy(
@@ -285,6 +291,7 @@ public abstract class RemoteLogConformance {
 
   /** The region is the same for any window, but a takeover relies on the other leaders' window. */
   @Test
+  @SlowOverRdma
   void aReplicaWithAnotherWindowStopsAndNamesIt() throws Exception {
     for (int i = 1; i <= MEMBERS; i++) {
       start(i, host(i));
@@ -310,6 +317,7 @@ public abstract class RemoteLogConformance {
 
   /** The replica tests for a region of earlier builds, with a definition that must be refused. */
   @Test
+  @SlowOverRdma
   void aReplicaWithOtherLimitsOnSessionsStopsAndNamesThem() throws Exception {
     for (int i = 1; i <= MEMBERS; i++) {
       start(i, host(i));
@@ -331,6 +339,7 @@ public abstract class RemoteLogConformance {
 
   /** The memories keep running, and have never heard of the fourth replica. */
   @Test
+  @SlowOverRdma
   void aReplicaIsAddedToARunningGroupAndGoesOnAlone() throws Exception {
     startAll();
     append(20);
@@ -362,6 +371,7 @@ public abstract class RemoteLogConformance {
 
   /** All replicas stop at once. The memories have what was acknowledged. */
   @Test
+  @SlowOverRdma
   void whatWasAcknowledgedOutlivesAllReplicas() throws Exception {
     startAll();
     append(40); // the ring still holds all of it: no replica keeps a snapshot
@@ -376,6 +386,7 @@ public abstract class RemoteLogConformance {
 
   /** The memories lose their contents, so the log continues from the replicas' disks. */
   @Test
+  @SlowOverRdma
   void whatWasAcknowledgedOutlivesAStopOfTheWholeGroup(@TempDir Path directory) throws Exception {
     for (int run = 1; run <= 2; run++) {
       List<FileArchive> archives = new ArrayList<>();

@@ -49,7 +49,8 @@ class CitedTestsTest {
 
   @Test
   void ciRunsEveryTestOfStoredData() throws IOException {
-    assertThat(TestRulesTest.files(".*/src/test/java/org/remora/tests/upgrade/.*Test\\.java"))
+    assertThat(TestRulesTest.files(SOURCES))
+        .filteredOn(file -> file.toString().matches(".*/tests/upgrade/\\w+Test[.]java"))
         .isNotEmpty()
         .allSatisfy(file -> assertThat(file).content().doesNotContainPattern(LONG_FORM));
   }

@@ -10,14 +10,12 @@ import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.log.RemoteLogConformance;
-import org.remora.tests.support.Slow;
 import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
 
 /** The log over RDMA. */
 @SoftRoce
-@Slow
 class LogOverRdmaTest extends RemoteLogConformance {
   private static final int PORT = 7_500;
 

@@ -33,7 +33,7 @@ public final class TierCheck implements PostDiscoveryFilter {
     String tags =
         test.getTags().stream()
             .map(TestTag::getName)
-            .filter(tag -> !tag.equals("slow"))
+            .filter(tag -> !tag.startsWith("slow"))
             .sorted()
             .toList()
             .toString();
