@@ -41,6 +41,7 @@ class LogArchiveTest {
   /** Little is kept for others in memory, so that those that are behind need snapshots. */
   private LogSettings settings =
       LogSettings.of(1)
+          .withKeptBy(LogSettings.KeptBy.LEADER)
           .withTiming(LogSettings.Timing.NETWORK)
           .withRing(16, 4)
           .withTransfer(64, 4096);

@@ -37,7 +37,8 @@ import org.remora.tests.support.Seeds;
  */
 @Integration
 class ReplicaStarterTest {
-  private static final LogSettings SETTINGS = LogSettings.of(1).withRing(64, 8);
+  private static final LogSettings SETTINGS =
+      LogSettings.of(1).withKeptBy(LogSettings.KeptBy.LEADER).withRing(64, 8);
   private static final LogSettings FEW_SESSIONS = SETTINGS.withQueues(1024, 1024, 2);
   private static final PreSharedKeys KEY = PreSharedKeys.ofGroup(new byte[32]);
 
