@@ -516,11 +516,6 @@ public final class Replica
     process.execute(core.releases::start);
   }
 
-  /** As {@link ReplicaStarter#switchFeatures}; on the event loop. */
-  void switchFeatures() {
-    core.releases.start();
-  }
-
   /** As {@link ReplicaStarter#identity}; before the first {@link #acceptedAt}. */
   void identify(LogIdentity identity, String founded) {
     identification =
