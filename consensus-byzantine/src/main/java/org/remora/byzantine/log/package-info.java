@@ -17,7 +17,7 @@
  *   <li>{@code core}: their wiring and their invariants. Start to read here;
  *   <li>{@code client}: how the requests of a client travel; {@code learner}: a copy without a
  *       vote;
- *   <li>{@code liars}: Byzantine behaviour, for tests.
+ *   <li>{@code tools} and {@code spi}: used by the group and the admin port, not by a replica.
  * </ol>
  */
 @NullMarked
