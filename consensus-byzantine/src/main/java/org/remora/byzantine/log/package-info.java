@@ -8,7 +8,7 @@
  * the rules that its safety rests on, and the tests show for each rule a run that fails without it.
  * docs/GLOSSARY.md explains epochs, actives, certificates and marks.
  *
- * <p>The subpackages are internal. None uses this package, or one that is listed after it:
+ * <p>The subpackages are internal. None of these uses this package, or one that is listed after it:
  *
  * <ol>
  *   <li>{@code format}, {@code rules}, {@code state}: the bytes, the safety rules, the applied log;
@@ -16,9 +16,11 @@
  *   <li>{@code catchup}, {@code memory}, {@code request}, {@code epoch}: the parts of a replica;
  *   <li>{@code core}: their wiring and their invariants. Start to read here;
  *   <li>{@code client}: how the requests of a client travel; {@code learner}: a copy without a
- *       vote;
- *   <li>{@code tools} and {@code spi}: used by the group and the admin port, not by a replica.
+ *       vote.
  * </ol>
+ *
+ * <p>Two more, {@code tools} and {@code spi}, build on this package. They serve the group and the
+ * admin port.
  */
 @NullMarked
 package org.remora.byzantine.log;
