@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -54,7 +55,7 @@ class EarlierGroupsTest {
   /** The replica needs its snapshot and its records: the memory has only the last 16 entries. */
   @Test
   void theKeyValueStoreHasAllKeysAndTakesMore() throws Exception {
-    Records.unpack("files-7143f597/store", directory);
+    unpackWithOneReplica("store");
     jvms.remora(MEMORY).readLine();
     Jvm replica = jvms.remora("replica --group group.yaml --number 2");
     StoreClient client = clientOf(replica);
@@ -78,6 +79,13 @@ class EarlierGroupsTest {
     assertThat(IdentityFile.read(kept)).contains(StateFile.open(directory.resolve("named")).log());
   }
 
+  /** Only one of the two replicas was recorded. It may go on alone with the setting for that. */
+  private void unpackWithOneReplica(String service) throws Exception {
+    Records.unpack("files-7143f597/" + service, directory);
+    Files.writeString(
+        directory.resolve("group.yaml"), "kept-by: leader\n", StandardOpenOption.APPEND);
+  }
+
   private StoreClient clientOf(Jvm replica) throws Exception {
     byte[] key = HexFormat.of().parseHex(Files.readString(directory.resolve("group.key")).strip());
     return new StoreClient(
@@ -94,7 +102,7 @@ class EarlierGroupsTest {
 
   @Test
   void theCoordinationServiceHasAllNodesAndSessionsAndTakesMore() throws Exception {
-    Records.unpack("files-7143f597/coordination", directory);
+    unpackWithOneReplica("coordination");
     List<String> sessions = Files.readAllLines(directory.resolve("sessions.txt"));
     assertThat(sessions).as("one in the snapshot, one in the records").hasSize(2);
     jvms.remora(MEMORY).readLine();
