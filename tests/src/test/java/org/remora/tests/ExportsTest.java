@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * everybody. A new type belongs there only if the manual teaches it, or a taught method needs it.
  */
 class ExportsTest {
-  private static final int TYPES_MAX = 310;
+  private static final int TYPES_MAX = 285;
 
   private static final Path TOP = Path.of("..");
   private static final Pattern MODULE = Pattern.compile("<module>(.*)</module>");
