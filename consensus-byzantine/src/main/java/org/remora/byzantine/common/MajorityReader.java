@@ -42,6 +42,7 @@ public final class MajorityReader {
   /** Gets the region after each nak. */
   private Consumer<Region> refused = any -> {};
 
+  /** A reader of one region. {@code refused} gets the region whenever a memory refuses a read. */
   public MajorityReader(
       ProcessContext process,
       Region region,
@@ -65,6 +66,7 @@ public final class MajorityReader {
    * @param againNanos the wait before a memory that refused is asked again
    * @param majority the number of memories that must answer
    */
+  /** A reader of one region. {@code refused} gets the region whenever a memory refuses a read. */
   public MajorityReader(
       List<Memory> memories, Clock clock, Region region, long againNanos, int majority) {
     this(memories, clock, region, againNanos, majority, false);

@@ -59,7 +59,13 @@ import org.remora.memory.Value;
  * both kinds, and a replay must read them as the first run did. Release 0.5.0 gave the lines of
  * {@code stored-bytes.txt}: never change one.
  */
-@SuppressWarnings({"ArrayRecordComponent", "UnusedVariable", "UnusedMethod"}) // The codec's input.
+@SuppressWarnings({
+  "ArrayRecordComponent",
+  "UnusedVariable",
+  "UnusedMethod",
+  "NullOptional",
+  "ChainingConstructorIgnoresParameter"
+}) // The codec's input.
 class StoredBytesTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final int DAMAGES = 150;
