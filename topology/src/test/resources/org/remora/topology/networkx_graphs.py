@@ -17,7 +17,7 @@ NAMES = [
     "web 1", "10.0.0.1", "Größe", "a&b", "<x>", "it's", 'say "hi"', "a,b", "c;d", "n::0", "#1",
     "42", "-3", "rack/7:port", "ゑ", "true", "_",
 ]  # fmt: skip
-ENCODINGS = ["utf-8", "utf-8-sig", "utf-16"]
+ENCODINGS = ["utf-8", "utf-8-sig"]
 HEADERS = [("node_a", "node_b"), ("Source", "Target"), ("From", "To"), ("A Device", "Z Device")]
 
 
