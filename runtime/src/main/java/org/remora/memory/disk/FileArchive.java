@@ -122,7 +122,7 @@ public final class FileArchive implements Archive {
               + " is to follow the others, but there are none. Run 'remora resolve' with --take or"
               + " --cancel");
     }
-    EarlierReleases.useAsciiDigits(directory);
+    LocalDigits.replace(directory);
     check = new StoreCheck(directory);
     if (isOnlyCopy && check.lostSnapshot() != null) {
       throw new IOException(

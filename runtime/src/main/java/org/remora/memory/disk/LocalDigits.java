@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.Map;
 import org.remora.memory.disk.ArchiveFiles.Kind;
 
-/** Adapts the stores that earlier releases have written. */
-final class EarlierReleases {
-  private EarlierReleases() {}
+/**
+ * Renames the files of a store that an earlier release has numbered in the digits of its locale. It
+ * is not in the module {@code migrate}, because programs also open stores without a group.
+ */
+final class LocalDigits {
+  private LocalDigits() {}
 
-  /** Renames the files that an earlier release has numbered in the digits of its locale. */
-  static void useAsciiDigits(Path directory) throws IOException {
+  /** Each file moves atomically, so the next start continues after a kill. */
+  static void replace(Path directory) throws IOException {
     for (Kind kind : List.of(Kind.SNAPSHOT, Kind.RECORDS)) {
       for (Map.Entry<Long, Path> found : ArchiveFiles.files(directory, kind).entrySet()) {
         Path name = ArchiveFiles.file(directory, kind, found.getKey());
