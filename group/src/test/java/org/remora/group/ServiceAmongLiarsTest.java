@@ -54,7 +54,6 @@ class ServiceAmongLiarsTest {
 
   @Search
   @Test
-  @SuppressWarnings("deprecation") // It must keep working.
   void aBackupFromTheStoresFoundsANewGroup() throws Exception {
     Group file;
     try (var group =

@@ -3,19 +3,26 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.OutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
+import org.remora.memory.release.Release;
+import org.remora.tests.support.Integration;
 
 /** A state machine that wraps a typed service has all its abilities, or does not start. */
 final class WrappedServiceTest {
@@ -152,6 +159,71 @@ final class WrappedServiceTest {
             PLAIN.withDecisions(sum -> new DecisionTable()))) {
       assertThatThrownBy(() -> start(byzantine, () -> new Partial(service.machine())).close())
           .hasMessageContainingAll("Partial wraps a state machine", "feature(Class)");
+    }
+  }
+
+  /** Also hides the service from the member's question, so that it writes stores as 0.5 could. */
+  private static StateMachine unnoticed() {
+    return new Partial(PLAIN.machine()) {
+      @Override
+      public Value query(Value question) {
+        return question.asText().startsWith("Remora:") ? Value.EMPTY : super.query(question);
+      }
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHiddenServiceDoesNotStartEmptyWithoutItsWrapper(boolean isKilled) throws Exception {
+    AtomicBoolean isHidden = new AtomicBoolean(true);
+    try (var group =
+        TestGroup.of(3, () -> isHidden.get() ? unnoticed() : PLAIN.machine())
+            .seed(1)
+            .byzantine()
+            .productionSizes()
+            .start()) {
+      addSevenAtEach(group);
+      group.simulation().runFor(Duration.ofSeconds(1));
+      List.of(1, 2, 3).forEach(isKilled ? group::kill : group::stop);
+      isHidden.set(false);
+      for (int attempt = 1; attempt <= 2; attempt++) { // The first must leave no state behind.
+        assertThatThrownBy(group::restartAll)
+            .hasMessageContainingAll("a wrapper that hid the service", "OfflineBackup.write");
+        List.of(1, 2, 3).forEach(group::stop);
+      }
+    }
+  }
+
+  private static void addSevenAtEach(TestGroup<Member> group) throws Exception {
+    for (int number = 1; number <= 3; number++) {
+      Replicated.of(group.member(number), PLAIN).submit(new Add(7)).get();
+    }
+    for (int number = 1; number <= 3; number++) {
+      assertThat(Replicated.of(group.member(number), PLAIN).read(new Total()).get()).isEqualTo(21);
+    }
+  }
+
+  @Integration
+  @Test
+  void theStoresOfAHiddenServiceMoveToANewGroup(@TempDir Path directory) throws Exception {
+    Group file;
+    try (var group =
+        TestGroup.of(3, WrappedServiceTest::unnoticed)
+            .byzantine()
+            .directory(directory.resolve("stores"))
+            .productionSizes()
+            .set("byzantine.features", String.join(" ", Release.BASE))
+            .start()) {
+      addSevenAtEach(group);
+      file = group.any().group();
+    }
+    Path backup = directory.resolve("backup");
+    try (OutputStream out = Files.newOutputStream(backup)) {
+      var made = OfflineBackup.write(file, new Partial(PLAIN.machine()), List.of(), out);
+      assertThat(made.unread()).isZero();
+    }
+    try (var group = TestGroup.of(3, PLAIN).seed(1).byzantine().restoreFrom(backup).start()) {
+      assertThat(group.any().read(new Total()).get()).isEqualTo(21);
     }
   }
 

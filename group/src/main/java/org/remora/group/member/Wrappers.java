@@ -42,7 +42,8 @@ public final class Wrappers {
               // Its entries were applied without the service's rules, so a replay could differ.
               + (forwards
                   ? ""
-                  : ". If a group has run with this wrapper, restore its backup into a new one"));
+                  : ". If a group has run with this wrapper, first give the wrapper to"
+                      + " OfflineBackup.write, and restore that backup into a new group"));
     }
   }
 

@@ -92,7 +92,7 @@ public final class Lifecycle extends ReplicaPart {
     if (archive.resolution().isPresent()) {
       status.awaitState(Long.MAX_VALUE);
     }
-    disk.recover(new Recovered());
+    disk.recover(new Recovered(before == null));
     hasRecovered = history.size() > 1 || history.decided().index > 0;
     if (unreadable != null && status.awaitedState() > 0 && archive.resolution().isEmpty()) {
       if (hasRecovered) {
@@ -131,6 +131,12 @@ public final class Lifecycle extends ReplicaPart {
   }
 
   private final class Recovered implements Replay.Listener {
+    private final boolean isFirstLog;
+
+    Recovered(boolean isFirstLog) {
+      this.isFirstLog = isFirstLog;
+    }
+
     @Override
     public void install(Snapshot snapshot) {
       core.install(snapshot);
@@ -174,6 +180,22 @@ public final class Lifecycle extends ReplicaPart {
     @Override
     public void chosen(long index, long floor) {
       disk.chose(index, floor);
+    }
+
+    /**
+     * In a log that began with features, a typed service notes its outcomes, and refuses commands
+     * until it is founded. Behind a wrapper that hid it, it did neither. Without that wrapper it
+     * would refuse all that was answered, and found the group anew with an empty state.
+     */
+    @Override
+    public void hadNoOutcomes() {
+      if (isFirstLog && !config.features().isEmpty() && core.executor.checks.hasRefusedAll()) {
+        status.stop(
+            new IllegalStateException(
+                "its store was written through a wrapper that hid the service, which alone would"
+                    + " lose that data. Give the former wrapper to OfflineBackup.write, and restore"
+                    + " that backup into a new group"));
+      }
     }
 
     @Override

@@ -48,6 +48,12 @@ public final class Replay implements Archive.Recovery {
     /** As {@link Disk#chose}. */
     void chosen(long index, long floor);
 
+    /**
+     * The replica has applied entries from the initial state on, and has noted no outcome. Comes
+     * just before {@link #end}.
+     */
+    void hadNoOutcomes();
+
     /** All is read, and nothing is written yet. {@code decided} is the last noted decision. */
     void end(Node decided);
   }
@@ -65,6 +71,14 @@ public final class Replay implements Archive.Recovery {
 
   /** Whether an own state follows, which replaces the stable one. */
   private boolean awaitsOwn;
+
+  private boolean hasStateOrOutcome;
+
+  /**
+   * Whether the outcomes of a decided entry would be here. They follow the note of the decision, so
+   * a crash can cut them off after the first note, but not in a snapshot or before a second note.
+   */
+  private boolean areOutcomesDue;
 
   private boolean begun;
   private boolean complete;
@@ -93,6 +107,8 @@ public final class Replay implements Archive.Recovery {
   void end() {
     if (resolves) {
       listener.stable(proof);
+    } else if (areOutcomesDue && !hasStateOrOutcome && !context.status().isStopped()) {
+      listener.hadNoOutcomes();
     }
     if (context.status().isStopped()) {
       return;
@@ -122,9 +138,11 @@ public final class Replay implements Archive.Recovery {
         record(number, part);
       }
     }
+    areOutcomesDue = decided.index > 0;
   }
 
   private void state(ValueReader reader, Iterator<Value> parts) {
+    hasStateOrOutcome = true;
     int kind = reader.takeByte();
     Checkpoint checkpoint = Records.checkpoint(reader);
     if (kind == Records.STATE) {
@@ -201,6 +219,7 @@ public final class Replay implements Archive.Recovery {
         }
       }
       case Records.DECIDED -> {
+        areOutcomesDue |= decided.index > 0;
         decided = named(reader.takeValue(), "record " + number);
         if (!resolves) {
           listener.decide(decided);
@@ -213,6 +232,7 @@ public final class Replay implements Archive.Recovery {
         }
       }
       case Records.OUTCOMES -> {
+        hasStateOrOutcome = true;
         // An entry that is no longer held lies before a stable checkpoint, which is compared.
         Node node = history.find(reader.takeValue());
         Value stored = reader.takeValue();

@@ -29,6 +29,8 @@ public final class MachineChecks {
   private boolean hasCommand;
   private Value outcomes = Value.EMPTY;
   private boolean wantsState;
+  private boolean hasTried;
+  private boolean hasSucceeded;
 
   MachineChecks(Config config, Applier applier) {
     this.config = config;
@@ -58,12 +60,14 @@ public final class MachineChecks {
   void beginCommand() {
     if (machine != null) {
       hasCommand = true;
+      hasTried = true;
       hashes[parts - 1] = OutcomeHash.FAILED; // unless it ends
     }
   }
 
   void endCommand(Value result) {
     if (machine != null) {
+      hasSucceeded = true;
       hashes[parts - 1] = applier.outcome(result.isBottom() ? Value.EMPTY : result);
     }
   }
@@ -85,6 +89,11 @@ public final class MachineChecks {
   /** Four bytes for each request of the last entry; empty if it has applied no command. */
   public Value outcomes() {
     return outcomes;
+  }
+
+  /** Whether this run has applied commands, and the machine has refused them all. */
+  public boolean hasRefusedAll() {
+    return hasTried && !hasSucceeded;
   }
 
   /** Whether the machine has asked for a checkpoint after the last entry. */
