@@ -66,7 +66,6 @@ public final class MajorityReader {
    * @param againNanos the wait before a memory that refused is asked again
    * @param majority the number of memories that must answer
    */
-  /** A reader of one region. {@code refused} gets the region whenever a memory refuses a read. */
   public MajorityReader(
       List<Memory> memories, Clock clock, Region region, long againNanos, int majority) {
     this(memories, clock, region, againNanos, majority, false);
