@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -223,10 +222,6 @@ class ReplicatedMapTest {
         .hasSizeLessThanOrEqualTo(10);
   }
 
-  /**
-   * The map of release 0.1 had its printed text for a snapshot, which is wrong for texts that look
-   * like parts of it.
-   */
   @Test
   void itsSnapshotIsRightForEveryString() throws Exception {
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
@@ -234,23 +229,50 @@ class ReplicatedMapTest {
     String classPath = System.getProperty("java.class.path");
     String[] options = {"-d", directory.toString(), "-cp", classPath, PROGRAM.toString()};
     assertThat(compiler.run(null, null, null, options)).isZero();
-    URL resource =
-        ReplicatedMapTest.class.getResource(
-            "/org/remora/tests/upgrade/programs-0.1/ReplicatedMap.class");
-    Path earlier = Path.of(Objects.requireNonNull(resource).toURI()).getParent();
 
-    Subject today = typed(load(directory));
-    Constructor<?> constructor = load(earlier).getDeclaredConstructor(Map.class);
-    Subject before =
+    Subject program = typed(load(directory));
+    Subject printed =
         new Subject(
-            () -> (StateMachine) create(constructor, new TreeMap<>()),
+            PrintedMap::new,
             (key, value) -> Value.of(key + "=" + value),
             (map, key) -> map.query(Value.of(key)).asText());
-    assertThat(LongStream.range(0, 200)).allMatch(seed -> keepsItsState(today, seed));
-    assertThat(LongStream.range(0, 200)).anyMatch(seed -> !keepsItsState(before, seed));
+    assertThat(LongStream.range(0, 200)).allMatch(seed -> keepsItsState(program, seed));
+    assertThat(LongStream.range(0, 200)).anyMatch(seed -> !keepsItsState(printed, seed));
   }
 
-  /** How to create, change and read the map of one release. */
+  /** Its snapshot is its printed text, which is wrong for texts that look like parts of it. */
+  private static final class PrintedMap implements StateMachine {
+    private final Map<String, String> entries = new TreeMap<>();
+
+    @Override
+    public Value apply(long index, Value command) {
+      put(command.asText());
+      return Value.EMPTY;
+    }
+
+    private void put(String entry) {
+      String[] parts = entry.split("=", 2);
+      entries.put(parts[0], parts[1]);
+    }
+
+    @Override
+    public Value query(Value key) {
+      return Value.of("is " + entries.get(key.asText()));
+    }
+
+    @Override
+    public Value snapshot() {
+      return Value.of(entries.toString());
+    }
+
+    @Override
+    public void restore(Value snapshot) {
+      String text = snapshot.asText();
+      Stream.of(text.substring(1, text.length() - 1).split(", ", -1)).forEach(this::put);
+    }
+  }
+
+  /** How to create, change and read a map. */
   private record Subject(
       Supplier<StateMachine> machines,
       BiFunction<String, String, Value> put,
