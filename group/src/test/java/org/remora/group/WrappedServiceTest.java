@@ -217,6 +217,10 @@ final class WrappedServiceTest {
       addSevenAtEach(group);
       file = group.any().group();
     }
+    assertThatThrownBy(() ->
+            OfflineBackup.write(file, PLAIN.machine(), List.of(), OutputStream.nullOutputStream()))
+        .hasMessageContaining("the backup would be empty");
+
     Path backup = directory.resolve("backup");
     try (OutputStream out = Files.newOutputStream(backup)) {
       var made = OfflineBackup.write(file, new Partial(PLAIN.machine()), List.of(), out);

@@ -111,8 +111,8 @@ public final class SharedHistory {
    *
    * @param machine as at the replicas, in its initial state
    * @param beginning the final state of the log's predecessor; null if it has none
-   * @throws IllegalStateException with the archives of fewer than f + 1 replicas, or if one has
-   *     changed
+   * @throws IllegalStateException with the archives of fewer than f + 1 replicas, if one has
+   *     changed, or if a typed service refuses all commands
    * @throws IllegalArgumentException if the log does not begin with this state
    */
   public Result applyTo(StateMachine machine, @Nullable FinalState beginning) {
@@ -166,6 +166,15 @@ public final class SharedHistory {
               }));
     }
     requireUnchanged(executor.lastApplied() == base.index() + shared.size());
+    // A typed service refuses all commands that a wrapper, which hid it, has applied in such a log.
+    if (base.index() == 0
+        && beginning == null
+        && !log.features().isEmpty()
+        && executor.checks.hasRefusedAll()) {
+      throw new IllegalStateException(
+          "the service has refused every stored command, so the backup would be empty. If the"
+              + " group ran with a wrapper around the service, give that wrapper instead");
+    }
     return new Result(
         executor.lastApplied(),
         executor.successor() != null,
