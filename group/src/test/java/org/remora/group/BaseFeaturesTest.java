@@ -14,7 +14,7 @@ import org.remora.log.Origin;
 import org.remora.log.internal.ReleaseExchange;
 import org.remora.memory.release.Release;
 
-/** The base features are on before the first command, whoever is down. */
+/** The base features are on before the first command, even if a replica is down. */
 final class BaseFeaturesTest {
   static final class Nothing {}
 

@@ -15,7 +15,7 @@ import org.remora.memory.release.Release;
  * <p>The encoding is {@code | number (2) | length (1) | release |}. It must never change, because
  * ends of different protocols read it.
  *
- * @param number is raised when a release cannot work together with the one before
+ * @param number increases with each release that cannot talk to the previous one
  * @param release the first 13 characters of the release's name, which are safe to log. An RDMA
  *     connection request has no room for more
  */
