@@ -32,7 +32,6 @@ record ByzantineKind(Layout layout) implements LogKind {
   public String withSettings(String lines) {
     return "byzantine:\n  members: keys/members\n  keys: keys\n"
         + "  run: first\n  administrator: 1\n"
-        + Layout.FEATURES
         + (distrustsMemories() ? "  fit-faults: true\n  lying-memories: " + tolerated() + "\n" : "")
         + lines;
   }

@@ -117,7 +117,7 @@ final class CampaignRun {
             : file;
     limited += plan.has(Feature.HELD_UPGRADES) ? "hold-upgrades: true\n" : "";
     if (plan.has(Feature.NO_FIRST_FEATURES) && !plan.has(Feature.EARLY_LIAR)) {
-      limited = limited.replace(Layout.FEATURES, "");
+      limited = limited.replace("byzantine:\n", "byzantine:\n  features: ''\n");
     }
     if (plan.has(Feature.KEPT_BY_LEADER)) {
       limited = limited.replace("kept-by: majority", "kept-by: leader");

@@ -40,7 +40,7 @@ enum Feature {
   // Steps that need that support too.
   /** All clocks are a day ahead for some seconds. */
   CLOCK_SLIP,
-  /** A Byzantine log begins without features, so entries switch them on. It acts at the start. */
+  /** A Byzantine log was founded without features, so entries switch them on. */
   NO_FIRST_FEATURES,
   UPGRADE,
   /** One member runs the former program for a while. */

@@ -1,7 +1,6 @@
 package org.remora.campaign;
 
 import java.util.function.IntFunction;
-import org.remora.memory.release.Release;
 
 /** A group that {@code remora init} makes. Its first machines have the replicas. */
 enum Layout {
@@ -17,10 +16,6 @@ enum Layout {
   BYZANTINE_SIX(true, 6, 6, 1),
   BYZANTINE_SEVEN(true, 7, 7, 1),
   BYZANTINE_FIVE_OF_SEVEN(true, 5, 7, 1);
-
-  /** The line with the features that a Byzantine log begins with. */
-  static final String FEATURES =
-      "  features: " + String.join(" ", Release.CURRENT.features()) + "\n";
 
   final boolean byzantine;
   final int replicas;

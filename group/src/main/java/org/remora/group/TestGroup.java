@@ -30,7 +30,6 @@ import org.remora.group.relay.TestMachines;
 import org.remora.group.service.Rehearsal;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
-import org.remora.memory.release.Release;
 import org.remora.sim.cluster.SimCluster;
 
 /**
@@ -466,10 +465,6 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     group.key(key).directory(data);
     if (byzantine) {
       group.byzantineTrial(data.resolve("keys"), 1).lyingMemories(lyingMemories);
-    }
-    // A given directory may hold a log whose identity, which its signatures cover, has no features.
-    if (byzantine && directory == null) {
-      group.set("byzantine.features", String.join(" ", Release.CURRENT.features()));
     }
     if (byzantine && !productionSizes) {
       group.set("byzantine.checkpoint-entries", 8);

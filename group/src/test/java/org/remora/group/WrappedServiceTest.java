@@ -21,7 +21,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
-import org.remora.memory.release.Release;
 import org.remora.tests.support.Integration;
 
 /** A state machine that wraps a typed service has all its abilities, or does not start. */
@@ -212,7 +211,6 @@ final class WrappedServiceTest {
             .byzantine()
             .directory(directory.resolve("stores"))
             .productionSizes()
-            .set("byzantine.features", String.join(" ", Release.BASE))
             .start()) {
       addSevenAtEach(group);
       file = group.any().group();

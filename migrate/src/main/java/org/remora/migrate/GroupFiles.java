@@ -1,6 +1,6 @@
 package org.remora.migrate;
 
-import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
@@ -12,50 +12,46 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
  * it may be read-only, and all machines have copies of it.
  */
 public final class GroupFiles {
-  /**
-   * A key whose value {@code true} is now the only behaviour.
-   *
-   * @param section empty for the top level
-   * @param instead what a user of the value {@code false} has to know
-   */
-  private record Retired(String section, String key, String instead) {}
-
-  private static final List<Retired> RETIRED =
-      List.of(
-          new Retired(
-              "", "hide-sessions", "to show sessions, give the servers --four-letter-commands '*'"),
-          new Retired(
-              "byzantine", "signed-notes", "a note always needs the administrator's signature"));
-
   private GroupFiles() {}
 
   /**
    * Removes the keys that today's files lack. The other nodes keep their lines.
    *
    * @param ignored gets a sentence for each removed key that has asked for another behaviour
+   * @return the removed keys that still count
    */
-  public static void upgrade(Node file, Consumer<String> ignored) {
-    upgrade(file, "", ignored);
+  public static Founding upgrade(Node file, Consumer<String> ignored) {
+    Optional<Node> byzantine = entry(file, "byzantine").map(NodeTuple::getValueNode);
+    retire(
+        file,
+        "hide-sessions",
+        "to show sessions, give the servers --four-letter-commands '*'",
+        ignored);
+    byzantine.ifPresent(section ->
+        retire(
+            section, "signed-notes", "a note always needs the administrator's signature", ignored));
+    return new Founding(
+        byzantine.flatMap(section -> remove(section, "features")),
+        byzantine.flatMap(section -> remove(section, "limit-servers")));
   }
 
-  private static void upgrade(Node node, String section, Consumer<String> ignored) {
-    if (!(node instanceof MappingNode map)) {
-      return;
-    }
-    for (NodeTuple entry : List.copyOf(map.getValue())) {
-      String key = text(entry.getKeyNode());
-      if (section.isEmpty() && key.equals("byzantine")) {
-        upgrade(entry.getValueNode(), key, ignored);
-      }
-      for (Retired retired : RETIRED) {
-        if (retired.section.equals(section) && retired.key.equals(key)) {
-          map.getValue().remove(entry);
-          if (!text(entry.getValueNode()).equals("true")) {
-            ignored.accept("'" + key + "' has no effect, so remove it: " + retired.instead);
-          }
-        }
-      }
-    }
+  /** Removes a key whose value {@code true} is now the only behaviour. */
+  private static void retire(Node section, String key, String instead, Consumer<String> ignored) {
+    remove(section, key)
+        .filter(value -> !value.equals("true"))
+        .ifPresent(_ -> ignored.accept("'" + key + "' has no effect, so remove it: " + instead));
+  }
+
+  private static Optional<String> remove(Node section, String key) {
+    Optional<NodeTuple> found = entry(section, key);
+    found.ifPresent(entry -> ((MappingNode) section).getValue().remove(entry));
+    return found.map(entry -> text(entry.getValueNode()));
+  }
+
+  private static Optional<NodeTuple> entry(Node section, String key) {
+    return section instanceof MappingNode map
+        ? map.getValue().stream().filter(each -> text(each.getKeyNode()).equals(key)).findFirst()
+        : Optional.empty();
   }
 
   private static String text(Node node) {

@@ -16,11 +16,13 @@ class GroupFilesTest {
 
   private final List<String> ignored = new ArrayList<>();
 
+  private Founding founding = Founding.UNSTATED;
+
   private String upgraded(String text) {
     var file =
         new Composer(SETTINGS, new ParserImpl(SETTINGS, new StreamReader(SETTINGS, text)))
             .getSingleNode();
-    GroupFiles.upgrade(file.orElseThrow(), ignored::add);
+    founding = GroupFiles.upgrade(file.orElseThrow(), ignored::add);
     return String.valueOf(new StandardConstructor(SETTINGS).constructSingleDocument(file));
   }
 
@@ -39,6 +41,25 @@ class GroupFilesTest {
         .satisfiesExactly(
             first -> assertThat(first).contains("'hide-sessions'", "--four-letter-commands"),
             second -> assertThat(second).contains("'signed-notes'"));
+  }
+
+  @Test
+  void aGroupKeepsTheFoundingThatItsFileStates() {
+    assertThat(upgraded("byzantine: {features: 'a, b', limit-servers: false, run: c}"))
+        .isEqualTo("{byzantine={run=c}}");
+    for (int format = 1; format <= 2; format++) {
+      assertThat(founding.features(format, List.of("today"))).containsExactly("a", "b");
+      assertThat(founding.limitsServers(format)).isFalse();
+    }
+  }
+
+  @Test
+  void missingKeysMeanWhatTheyDidAtTheFounding() {
+    upgraded("byzantine: {run: c}");
+    assertThat(founding.features(1, List.of("today"))).isEmpty();
+    assertThat(founding.limitsServers(1)).isFalse();
+    assertThat(founding.features(2, List.of("today"))).containsExactly("today");
+    assertThat(founding.limitsServers(2)).isTrue();
   }
 
   @Test

@@ -19,7 +19,6 @@ import org.remora.apps.init.NewOrderers.ChannelText;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
-import org.remora.memory.release.Release;
 import org.remora.socket.ClientIdentity.Role;
 
 /**
@@ -95,13 +94,8 @@ record NewByzantineLog(int clients, int lyingMemories) implements NewLog {
     }
     text.append("  run: first # needs a new name whenever the group starts again without data\n");
     text.append("  administrator: 1\n");
-    text.append(
-        "  features: " + String.join(" ", Release.CURRENT.features()) + " # never change it\n");
     if (group.fitsFaults()) {
       text.append("  fit-faults: true\n");
-    }
-    if (group.isCoordination()) {
-      text.append("  limit-servers: true\n");
     }
     if (lyingMemories > 0) {
       text.append("  lying-memories: " + lyingMemories + " # only a successor can change it\n");

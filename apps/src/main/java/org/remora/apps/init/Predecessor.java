@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
@@ -108,6 +109,7 @@ final class Predecessor {
     moveReplaced(group, (List<?>) Objects.requireNonNull(yaml.get("replicas")));
     Map<String, Object> section = map(yaml.get("byzantine"));
     section.put("members", NewGroup.MEMBERS);
+    section.keySet().removeAll(Set.of("features", "limit-servers")); // They concern the old log.
     if (next.isOverRdma()) {
       section.put("memories", NewGroup.MEMORIES);
     }

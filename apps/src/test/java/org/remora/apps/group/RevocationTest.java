@@ -144,8 +144,7 @@ class RevocationTest {
     Files.writeString(top.resolve("group.revoked"), "remora-revoked 1\n" + id + " shop -\n");
     String text =
         Files.readString(top.resolve("group.yaml"))
-            .replaceFirst("(?m)^byzantine:.*", "$0\n  succeeds: group.yaml\n  state: final.state")
-            .replaceFirst("(?m)^  features:.*", "");
+            .replaceFirst("(?m)^byzantine:.*", "$0\n  succeeds: group.yaml\n  state: final.state");
     Group next = Group.read(Files.writeString(top.resolve("next.yaml"), text));
     ByzantineGroup.of(next);
     assertThat(Credentials.of(next).revocations().test(id)).isTrue();

@@ -8,6 +8,8 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.remora.byzantine.common.Statement;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -18,7 +20,8 @@ import org.remora.memory.files.SavedText;
  *
  * <p>The file format has one line per process. The lines may be in any order. Each line has the
  * process number, blanks, and the public key in Base64, as between the BEGIN and END lines of a PEM
- * file. Empty lines and lines that begin with # are ignored.
+ * file. Empty lines and lines that begin with # are ignored. {@link #save} also writes a line with
+ * the {@link #format}.
  *
  * <p>No two processes share a key, because one could then sign for the other. Every key must be a
  * curve point of prime order, as all honestly generated keys are. With other keys, Ed25519
@@ -28,6 +31,8 @@ import org.remora.memory.files.SavedText;
  */
 public record Membership(List<PublicKey> keys) {
   private static final int PROCESSES_MAX = 4096;
+  private static final int FORMAT = 2;
+  private static final Pattern FORMAT_LINE = Pattern.compile("format\\s+([0-9]{1,9})");
   private static final String NOT_OF_PRIME_ORDER =
       "is not of prime order, so Ed25519 providers could disagree on its signatures;"
           + " generate a new key";
@@ -82,10 +87,11 @@ public record Membership(List<PublicKey> keys) {
   public static Membership load(Path file) throws IOException {
     Map<Integer, PublicKey> keys = new HashMap<>();
     Map<PublicKey, Integer> owners = new HashMap<>();
-    List<String> lines = SavedText.decode(file, Files.readAllBytes(file)).lines().toList();
+    List<String> lines = lines(file);
+    format(file, lines);
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
-      if (line.isEmpty() || line.startsWith("#")) {
+      if (line.isEmpty() || line.startsWith("#") || FORMAT_LINE.matcher(line).matches()) {
         continue;
       }
       String where = file + ", line " + (i + 1) + ": ";
@@ -124,12 +130,42 @@ public record Membership(List<PublicKey> keys) {
   }
 
   /**
+   * The format of a file: 1 if no line names it. The format tells the rules with which a group was
+   * founded, so it is part of the identity of that group's log.
+   *
+   * @throws IOException if the file cannot be read, or has a newer format
+   */
+  public static int format(Path file) throws IOException {
+    return format(file, lines(file));
+  }
+
+  private static int format(Path file, List<String> lines) throws IOException {
+    int format =
+        lines.stream()
+            .map(line -> FORMAT_LINE.matcher(line.strip()))
+            .filter(Matcher::matches)
+            .mapToInt(line -> Integer.parseInt(line.group(1)))
+            .max()
+            .orElse(1);
+    if (format < 1 || format > FORMAT) {
+      throw new IOException(
+          file + " has format " + format + ", but this release reads 1 to " + FORMAT);
+    }
+    return format;
+  }
+
+  private static List<String> lines(Path file) throws IOException {
+    return SavedText.decode(file, Files.readAllBytes(file)).lines().toList();
+  }
+
+  /**
    * Saves the membership to a file, and replaces the file's content.
    *
    * @throws IOException if it cannot be written
    */
   public void save(Path file) throws IOException {
-    StringBuilder text = new StringBuilder("# process  public key (X.509, Base64)\n");
+    StringBuilder text =
+        new StringBuilder("format " + FORMAT + "\n# process  public key (X.509, Base64)\n");
     for (int process = 1; process <= keys.size(); process++) {
       text.append(process).append(' ').append(key(process)).append('\n');
     }

@@ -44,7 +44,9 @@ import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.release.Release;
 import org.remora.migrate.ByzantineGroups;
+import org.remora.migrate.Founding;
 import org.remora.socket.SocketGuest;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +60,11 @@ public final class ByzantineGroup {
   private final YamlMap settings;
   private final Membership members;
   private final ByzantineLog log;
+
+  /** The format of the file {@code members}. */
+  private final int format;
+
+  private final boolean limitsServers;
 
   /** A further key that may sign notes, in hexadecimal; empty for none. */
   final String administratorKey;
@@ -75,6 +82,7 @@ public final class ByzantineGroup {
    */
   ByzantineGroup(
       YamlMap settings,
+      Founding founding,
       int replicas,
       int memories,
       @Nullable ByzantineGroup predecessor,
@@ -93,9 +101,14 @@ public final class ByzantineGroup {
           step == null || predecessor == null
               ? Membership.load(settings.path("members"))
               : predecessor.with(step.replacement());
+      format =
+          step == null || predecessor == null
+              ? Membership.format(settings.path("members"))
+              : predecessor.format;
+      limitsServers = founding.limitsServers(format);
       String run = settings.valueOr("run", "", text -> text);
       // Servers that differ in this setting would diverge, so it is part of the identity.
-      run += settings.is("limit-servers") ? "\nlimit-servers" : "";
+      run += limitsServers ? "\nlimit-servers" : "";
       // So would orderers with different backups. A backup's name has the hash of its bytes.
       run += settings.has("backup") ? "\nbackup " + settings.path("backup").getFileName() : "";
       // A successor has another region, so that a memory may keep its store.
@@ -113,6 +126,11 @@ public final class ByzantineGroup {
               + replicas
               + " replicas, then those of the clients: "
               + e.getMessage());
+    }
+    try {
+      made = made.withFeatures(founding.features(format, Release.BASE));
+    } catch (IllegalArgumentException unknown) {
+      throw settings.mistake(String.valueOf(unknown.getMessage()));
     }
     made = ByzantineSettings.apply(settings, made, memories);
     if (step != null && predecessor != null) {
@@ -214,7 +232,7 @@ public final class ByzantineGroup {
 
   /** Whether each server of the coordination service gets only a share of the state's limit. */
   public boolean limitsServers() {
-    return log.lyingMemories() > 0 || settings.is("limit-servers");
+    return log.lyingMemories() > 0 || limitsServers;
   }
 
   /** Whether the memories have signing keys, as over RDMA. */
@@ -474,7 +492,7 @@ public final class ByzantineGroup {
     if (owner.isPresent() && !owner.get().equals(region().name())) {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
-                  + " 'administrator', 'lying-memories', 'fit-faults', 'features', 'limit-servers' or a size"
+                  + " 'administrator', 'lying-memories', 'fit-faults' or a size"
                   + " was changed, undo that: only a successor can have other ones. To add a client, run 'remora client"
                   + " add-client'. If the store is of another group, move it to a safe place")
               .formatted(store, owner.get(), region().name()));

@@ -1,6 +1,5 @@
 package org.remora.group.config;
 
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.remora.byzantine.log.ByzantineLog;
 
@@ -43,8 +42,7 @@ final class ByzantineSettings {
     int standard = (int) TimeUnit.NANOSECONDS.toMillis(log.patienceNanos());
     int millis = number(part, "timeout-millis", standard, 1, TIMEOUT_MILLIS_MAX);
     int every = number(part, "checkpoint-entries", log.checkpointEvery(), 1, 1 << 20);
-    return withFeatures(part, log)
-        .withPatienceNanos(TimeUnit.MILLISECONDS.toNanos(millis))
+    return log.withPatienceNanos(TimeUnit.MILLISECONDS.toNanos(millis))
         .withLyingMemories(lying)
         .withRing(number(part, "ring", RING, 2, RING_MAX))
         .withEntryBytes(number(part, "entry-bytes", ENTRY_BYTES, BYTES_MIN, BYTES_MAX))
@@ -52,11 +50,6 @@ final class ByzantineSettings {
         .withCheckpointBytes(
             number(part, "checkpoint-bytes", log.checkpointBytes(), BYTES_MIN, 1 << 30))
         .withChunkBytes(number(part, "chunk-bytes", log.chunkBytes(), BYTES_MIN, BYTES_MAX));
-  }
-
-  private static ByzantineLog withFeatures(YamlMap part, ByzantineLog log) {
-    return part.valueOr(
-        "features", log, names -> log.withFeatures(List.of(names.strip().split("[\\s,]+"))));
   }
 
   /**

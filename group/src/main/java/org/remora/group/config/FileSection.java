@@ -145,8 +145,6 @@ public enum FileSection {
       It cannot be added later.
       administrator-key | none | hexadecimal | A further public key that may sign notes, after the \
       loss of `administrator.chain`.
-      limit-servers | `false` | `true` or `false` | For the coordination service: no server may \
-      take the room of all. It cannot be added later.
       succeeds | none | path | The file of the group that this one continues. It needs `state`.
       state | none | path | The final state of that group.
       backup | none | path | The [backup](../ordering/repair.md#after-the-loss-of-the-memories) with \
@@ -156,9 +154,6 @@ public enum FileSection {
       fit-faults | `false` | `true` or `false` | If memories may lie, f is at most the number of \
       memories that a quorum can spare: 2 of 7 replicas, not 3. `init` writes `true` where replicas \
       and memories share their machines. Only a successor changes it.
-      features | none | names | The [features](../UPGRADING.md#features) that are on from the first \
-      entry. The others are switched on by later entries. With `service-rules`, a typed service applies no \
-      command before f + 1 replicas have founded it. `init` writes all. It cannot be changed.
       timeout-millis | 200 | milliseconds | The time without a decision after which a replica asks \
       for another leader; at most 60,000. It may change with a rolling restart.
       ring | 16 | entries | Each leader's entries at a memory; 2 to 4,096.

@@ -613,7 +613,8 @@ public final class GroupFile implements Group {
                 + " the named file has no section 'byzantine'");
       }
     }
-    return new ByzantineGroup(part, replicas.size(), memories.size(), predecessor, step);
+    return new ByzantineGroup(
+        part, top.founding(), replicas.size(), memories.size(), predecessor, step);
   }
 
   /** The files that the section {@code byzantine} names for every member. */

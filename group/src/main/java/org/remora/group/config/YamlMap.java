@@ -14,6 +14,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.group.GroupException;
+import org.remora.migrate.Founding;
 import org.remora.migrate.GroupFiles;
 import org.remora.socket.Endpoint;
 import org.slf4j.LoggerFactory;
@@ -52,6 +53,7 @@ public final class YamlMap implements SettingSource {
   private final Path file;
   private final Node node;
   private final Map<String, Node> values = new LinkedHashMap<>();
+  private Founding founding = Founding.UNSTATED;
 
   private YamlMap(Path file, Node node, Set<String> known) {
     this.file = file;
@@ -88,9 +90,20 @@ public final class YamlMap implements SettingSource {
   }
 
   private static YamlMap ofGroup(Path file, Node root) {
-    GroupFiles.upgrade(
-        root, ignored -> LoggerFactory.getLogger(YamlMap.class).warn("{}: {}", file, ignored));
-    return new YamlMap(file, root, FileSection.TOP.keys());
+    Founding founding =
+        GroupFiles.upgrade(
+            root, ignored -> LoggerFactory.getLogger(YamlMap.class).warn("{}: {}", file, ignored));
+    return new YamlMap(file, root, FileSection.TOP.keys()).founded(founding);
+  }
+
+  private YamlMap founded(Founding stated) {
+    founding = stated;
+    return this;
+  }
+
+  /** What the migration has taken from a group file. Only its top level has it. */
+  Founding founding() {
+    return founding;
   }
 
   /** As {@link #readGroup}, for a text that a program has made. Errors name no line. */
@@ -171,10 +184,11 @@ public final class YamlMap implements SettingSource {
     all.forEach((name, each) ->
         entries.add(new NodeTuple(new ScalarNode(Tag.STR, name, ScalarStyle.PLAIN), each)));
     return new YamlMap(
-        file,
-        new MappingNode(
-            Tag.MAP, true, entries, FlowStyle.BLOCK, node.getStartMark(), node.getEndMark()),
-        all.keySet());
+            file,
+            new MappingNode(
+                Tag.MAP, true, entries, FlowStyle.BLOCK, node.getStartMark(), node.getEndMark()),
+            all.keySet())
+        .founded(founding);
   }
 
   /** The file, for messages and as the base of relative paths. */
