@@ -136,6 +136,15 @@ class KeysTest {
     assertThat(Membership.load(file)).isEqualTo(membership);
   }
 
+  @Test
+  void aSavedMembershipHasFormat2AndOneWithoutThatLineFormat1() throws IOException {
+    Path file = folder.resolve("members");
+    new Membership(List.of(PrivateKey.generate().publicKey())).save(file);
+    assertThat(Membership.format(file)).isEqualTo(2);
+    Files.writeString(file, Files.readString(file).replace("format 2", ""));
+    assertThat(Membership.format(file)).isOne();
+  }
+
   @ParameterizedTest
   @CsvSource({"UTF-16", "UTF-16LE", "windows-1252"})
   void anotherEncodingIsRefused(Charset charset) throws IOException {
@@ -170,6 +179,7 @@ class KeysTest {
     "'1 AAAA', 'line 1: not an Ed25519 public key'",
     "'1 KEY1\n3 KEY2', '2 processes are listed, but there is no public key for process 2'",
     "'# nobody', 'no process'",
+    "'format 3\n1 KEY1', 'has format 3, but this release reads 1 to 2'",
   })
   void anErrorInAMembershipNamesTheLine(String content, String message) throws IOException {
     Path file = folder.resolve("members");

@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,7 @@ class EarlierServicesTest {
   private static final Pattern PORT = Pattern.compile("(?<=127\\.0\\.0\\.1:|clients: \")\\d+");
 
   @TempDir private Path directory;
+  private final List<Up> started = new ArrayList<>();
   private Jvms jvms;
   private GroupDirectory group;
 
@@ -61,8 +63,11 @@ class EarlierServicesTest {
   }
 
   @AfterEach
-  void end() {
+  void end() throws Exception {
     jvms.close();
+    for (Up up : started) {
+      up.stop();
+    }
   }
 
   static Stream<Arguments> since03() {
@@ -96,8 +101,7 @@ class EarlierServicesTest {
   void theStoreHasItsKeysAndTakesMore(String release, String log) throws Exception {
     unpack(release, "store-" + log);
     List<String> stores = intactStores(2);
-    Jvm up = jvms.remora("up .");
-    up.readLine();
+    Up up = up();
     Records.Store store = Records.Store.ofBackup(group.backup("today.backup"));
     assertThat(store.keys()).isEqualTo(KEYS);
     assertThat(store).isEqualTo(Records.Store.ofBackup(directory.resolve("recorded.backup")));
@@ -113,8 +117,8 @@ class EarlierServicesTest {
       throws Exception {
     unpack(release, "coordination-" + log);
     List<String> stores = intactStores(2);
-    Jvm up = jvms.remora("up .");
-    continueSession(up.awaitClientAddress());
+    Up up = up();
+    continueSession(up.clientAddress());
     up.stop();
     assertThat(intactStores(2)).isEqualTo(stores);
   }
@@ -150,8 +154,7 @@ class EarlierServicesTest {
     unpack(release, "ordering-" + log);
     List<String> stores = intactStores(3);
     List<String> recorded = Files.readAllLines(directory.resolve("blocks.txt"));
-    Jvm up = jvms.remora("up .");
-    up.readLine();
+    Up up = up();
     assertThat(DemoChannel.extend(directory, group.clientPorts(), 3))
         .startsWith(recorded.toArray(String[]::new))
         .hasSizeGreaterThan(recorded.size());
@@ -334,7 +337,7 @@ class EarlierServicesTest {
       assertThat(ByteBuffer.wrap(Files.readAllBytes(journal)).getInt(8)).isEqualTo(5);
     }
     List<String> stores = intactStores(2);
-    Jvm up = up();
+    Up up = up();
     assertThat(Records.Store.ofBackup(group.backup("today.backup")).keys()).isEqualTo(KEYS);
     group.client("cas", "records", "größer", "again");
     up.stop();
@@ -367,7 +370,7 @@ class EarlierServicesTest {
   @Test
   void theStoreMovesToFourMachines() throws Exception {
     unpack(OF_03, "store-byzantine");
-    Jvm up = up();
+    Up up = up();
     move(up::stop);
     up = up();
     group.client("cas", "snapshot", "größer", "again");
@@ -389,7 +392,7 @@ class EarlierServicesTest {
   void theCoordinationServiceMovesToFourMachines() throws Exception {
     unpack(OF_03, "coordination-byzantine");
     move(up()::stop);
-    continueSession(jvms.remora("up .").awaitClientAddress());
+    continueSession(up().clientAddress());
   }
 
   @Test
@@ -427,10 +430,10 @@ class EarlierServicesTest {
     }
   }
 
-  private Jvm up() throws IOException {
-    Jvm up = jvms.remora("up .");
-    up.readLine();
-    return up;
+  private Up up() {
+    Up up = new Up(directory);
+    started.add(up);
+    return up.awaitReady();
   }
 
   /** Takes the steps that {@code init --succeeds} prints. */
@@ -480,7 +483,7 @@ class EarlierServicesTest {
     unpack(release, "store-crash");
     Path certificate = directory.resolve("certificates/client.crt");
     String recorded = Files.readString(certificate);
-    jvms.remora("up .").readLine();
+    up();
     remora("certificates", directory.toString(), "client");
     assertThat(Files.readString(certificate)).isNotEqualTo(recorded);
     assertThat(group.client("get", "records")).isEqualTo("größer");
