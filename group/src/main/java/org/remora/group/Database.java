@@ -57,10 +57,10 @@ public interface Database extends AutoCloseable {
    * Any other exception refuses the command, and must occur at all members alike.
    *
    * <p>By default it is a failure if the exception or any of its causes is a checked one, such as
-   * {@code SQLException} or {@code IOException}. But a missing row, a data error or a violated
-   * constraint is a refusal: SQLState class 02, 22 or 23, or the subclass of {@code SQLException}
-   * for either of the last two. Override this method if the driver reports those in another way, or
-   * one bad input stops every member.
+   * {@code SQLException} or {@code IOException}. But an {@code SQLException} that follows from the
+   * statement and the data is a refusal, such as that for a missing row, a violated constraint or a
+   * key that is too long. Override this method for a driver that gives those no SQLState, other
+   * than SQLite's.
    */
   default boolean isFailure(Throwable thrown) {
     return Failures.isFailure(thrown);

@@ -20,6 +20,7 @@ import org.remora.group.codec.Conversion;
 import org.remora.group.codec.Schema;
 import org.remora.group.service.Program;
 import org.remora.group.service.ServiceMachine;
+import org.remora.group.writes.Writes;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 
@@ -75,7 +76,6 @@ public final class Service<S> {
     final List<Class<?>> events = new ArrayList<>();
     final NavigableMap<Integer, BiConsumer<Object, Context>> migrations = new TreeMap<>();
     final List<Consumer<Object>> afterRestore = new ArrayList<>();
-    final List<Class<?>> whenFull = new ArrayList<>();
     @Nullable UnaryOperator<Object> decisions;
     Senders<S> senders = (sender, command, state) -> true;
     @Nullable Duration clockPeriod;
@@ -206,27 +206,15 @@ public final class Service<S> {
   }
 
   /**
-   * This service with commands that fail without a trace, as in a database. A command is undone if
-   * it throws, if its result cannot be encoded, or if it leaves a value in the state that cannot be
-   * saved. Its sender gets the refusal, and the group goes on.
+   * This service with a test of the state after every command, and not only after the first eight
+   * of each class. A command is undone if it leaves a value that cannot be saved. A command that
+   * throws is undone in any service.
    *
-   * <p>Each command then encodes the whole state three times and decodes it once, on the event
-   * loop. So this suits small states. A failed command also restores the state, as a restart does.
-   * A running group begins to undo at its switch.
+   * <p>Each command then encodes the whole state twice and decodes it once, on the event loop. So
+   * this suits small states. A running group begins with that at its switch.
    */
   public Service<S> withUndo() {
     return with(next -> next.undoes = true);
-  }
-
-  /**
-   * This service with commands that also run when the state has reached its {@code state-limit}.
-   * Name those that delete data. All others are then refused, except for timers.
-   *
-   * @param commands a sealed interface stands for all its subtypes
-   */
-  public Service<S> allowWhenFull(Class<?>... commands) {
-    List<Class<?>> added = List.of(commands);
-    return with(next -> next.whenFull.addAll(added));
   }
 
   /**
@@ -250,7 +238,7 @@ public final class Service<S> {
   /**
    * This service with a hook that rebuilds the transient fields. It runs on the initial state,
    * after each restore and after each migration, and must change no other field. A service with a
-   * transient field needs one if it has versions, a context, typed refusals or undo.
+   * transient field needs one.
    */
   @SuppressWarnings("unchecked") // It gets only states.
   public Service<S> afterRestore(Consumer<? super S> hook) {
@@ -406,7 +394,6 @@ public final class Service<S> {
                   options.refusals,
                   options.events,
                   options.decisions == null ? null : DecisionTable.class,
-                  options.whenFull,
                   options.eventBytes,
                   options.undoes));
       known =
@@ -419,7 +406,8 @@ public final class Service<S> {
               !options.refusals.isEmpty(),
               options.clockPeriod,
               initial == null,
-              options.decisions == null ? UnaryOperator.identity() : options.decisions);
+              options.decisions == null ? UnaryOperator.identity() : options.decisions,
+              new Writes(schema.commandClasses()));
       program = known;
     }
     return known;

@@ -169,30 +169,8 @@ class ClientTest {
     }
   }
 
-  /** A new leader may drop one entry and adopt the next, so only an entry keeps an order. */
   @Test
-  void theLeaderDoesNotSplitOrderedCommandsOverEntries() throws Exception {
-    try (var group = Counter.group(false, Seeds.SEED)) {
-      Replicated<Counter> leader = group.leader();
-      ClientSessions sessions = leader.log().feature(ClientSessions.class).orElseThrow();
-      long key = sessions.openOrderedSession().get();
-      Counter.Entry command = new Counter.Entry("x".repeat(20_000));
-      for (int i = 0; i < 20; i++) { // These fill the window, and end in a part of an entry.
-        var _ = leader.submit(command);
-      }
-      Value bytes = SERVICE.encode(command);
-      List<Long> entries = new ArrayList<>();
-      for (var result : sessions.appendInOrder(key, 1, List.of(bytes, bytes, bytes)).get()) {
-        entries.add(SERVICE.result(command, result.get()));
-      }
-      assertThat(entries).hasSize(3).containsOnly(entries.get(0));
-      assertThatThrownBy(() -> sessions.appendInOrder(key + 1, 4, List.of(bytes)).get())
-          .hasCauseInstanceOf(SessionEndedException.class);
-    }
-  }
-
-  @Test
-  void aFollowerSendsAnOrderedCommandOnlyAfterItsPredecessor() throws Exception {
+  void aFollowerSendsOrderedCommandsTogether() throws Exception {
     try (var group = Counter.group(false, Seeds.SEED)) {
       Member follower = group.member(group.leader().number() % 3 + 1);
       ClientSessions sessions = follower.log().feature(ClientSessions.class).orElseThrow();
@@ -203,7 +181,9 @@ class ClientTest {
       for (var result : sessions.appendInOrder(key, 1, List.of(bytes, bytes, bytes)).get()) {
         entries.add(SERVICE.result(command, result.get()));
       }
-      assertThat(entries).hasSize(3).isSorted().doesNotHaveDuplicates();
+      assertThat(entries).hasSize(3).containsOnly(entries.getFirst());
+      assertThatThrownBy(() -> sessions.appendInOrder(key + 1, 4, List.of(bytes)).get())
+          .hasCauseInstanceOf(SessionEndedException.class);
     }
   }
 

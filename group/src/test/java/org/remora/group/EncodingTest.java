@@ -51,7 +51,8 @@ class EncodingTest {
 
   private static final Service<State> SERVICE =
       Service.of(State::new, Change.class, Show.class, Echo.class, Tags.class)
-          .withComparator("length", BY_LENGTH);
+          .withComparator("length", BY_LENGTH)
+          .afterRestore(_ -> {});
 
   /** What the next {@link Change} does. A real command must not depend on such a field. */
   private static final ThreadLocal<Consumer<State>> CHANGE = new ThreadLocal<>();
@@ -381,7 +382,7 @@ class EncodingTest {
 
   @Test
   void aPriorityQueueInAResultKeepsTheOrderOfItsPriorities() {
-    Service<State> service = Service.of(State::new, Queued.class);
+    Service<State> service = Service.of(State::new, Queued.class).afterRestore(_ -> {});
     assertThat(ask(service, service.machine(), new Queued())).containsExactly("a", "b", "c");
   }
 

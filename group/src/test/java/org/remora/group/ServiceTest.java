@@ -185,8 +185,8 @@ class ServiceTest {
 
   @Test
   void anotherVersionOfTheFormatIsNamed() {
-    assertThatThrownBy(() -> JOBS.machine().restore(bytes("8205bfff")))
-        .hasMessage("the format has version 5, but this Remora reads 1 to 4");
+    assertThatThrownBy(() -> JOBS.machine().restore(bytes("8206bfff")))
+        .hasMessage("the format has version 6, but this Remora reads 1 to 5");
   }
 
   static final class Small {

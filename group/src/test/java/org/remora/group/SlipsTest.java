@@ -27,7 +27,9 @@ import org.remora.tests.support.Search;
 
 /** A test group names the common mistakes, even if no member has noticed them. */
 class SlipsTest {
-  private static final Service<Shop> SHOP = Service.of(Shop::new, Slip.class, Peek.class);
+  /** Its hook forgets the index. */
+  private static final Service<Shop> SHOP =
+      Service.of(Shop::new, Slip.class, Peek.class).afterRestore(_ -> {});
 
   /** Gives another value at each call, as a clock does. */
   private static final AtomicLong CLOCK = new AtomicLong();
@@ -82,8 +84,6 @@ class SlipsTest {
 
   @Test
   void aHookRebuildsTheIndex() throws Exception {
-    assertThatThrownBy(SHOP.version(2)::machine)
-        .hasMessageContainingAll("Shop.index", "afterRestore");
     try (var group =
         TestGroup.of(3, SHOP.afterRestore(shop -> shop.index.addAll(shop.orders)))
             .seed(1)
@@ -162,11 +162,11 @@ class SlipsTest {
   @CsvSource({
     "GROUPING, the outcome of Pick depends on the order of a hash table",
     "SET_OF, Shop.orders depends on the order of a hash table",
-    "ENUM_KEYS, the outcome of Pick depends on the order of a hash table",
-    "HALF, Pick has thrown after it changed Shop.orders"
+    "ENUM_KEYS, the outcome of Pick depends on the order of a hash table"
   })
   void soIsOneJvm(Pick pick, String message) throws Exception {
-    for (Service<Shop> service : List.of(PICKS, Service.of(Shop::new, Pick.class))) {
+    for (Service<Shop> service :
+        List.of(PICKS, Service.of(Shop::new, Pick.class).afterRestore(_ -> {}))) {
       assertThatThrownBy(() -> pick(service, pick)).hasMessageContaining(message);
       pick(service, Pick.SORTED);
     }
@@ -191,8 +191,8 @@ class SlipsTest {
     group.upgrade(2, later).upgradeWithout(3).get();
     group.member(1).submit(Slip.INDEX).get();
     group.await("the stop", () -> group.member(3).failure().isPresent());
-    group.await("the answer", group.upgrade(3, later).submit(Pick.HALF)::isDone);
-    assertThatThrownBy(group::close).hasMessageContaining("has thrown after it changed");
+    group.await("the answer", group.upgrade(3, later).submit(Pick.SET_OF)::isDone);
+    assertThatThrownBy(group::close).hasMessageContaining("order of a hash table");
   }
 
   static final class Team {
@@ -231,7 +231,6 @@ class SlipsTest {
       for (var done : upgraded.stream().map(member -> member.upgradeWithout(3)).toList()) {
         done.get();
       }
-      group.any().submit(new Assign(true)).get();
       group.any().submit(new Assign(false)).get();
       for (int i = 0; i < 20; i++) {
         assertThatThrownBy(group.member(1 + i % 3).submit(new Assign(true))::get)
@@ -252,11 +251,10 @@ class SlipsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void withUndoACommandMayThrowAfterAChange(boolean isTyped) throws Exception {
+  void aCommandMayThrowAfterAChange(boolean isTyped) throws Exception {
     Service<Shop> shop =
         Service.of(Shop::new, Pick.class, Orders.class)
-            .afterRestore(restored -> restored.index.addAll(restored.orders))
-            .withUndo();
+            .afterRestore(restored -> restored.index.addAll(restored.orders));
     Service<Shop> service = isTyped ? shop.withRefusal(TooLate.class) : shop;
     try (var group = TestGroup.of(3, service).seed(1).start()) {
       assertThatThrownBy(group.any().submit(Pick.HALF)::get)

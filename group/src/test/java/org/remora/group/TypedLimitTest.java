@@ -7,8 +7,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -26,10 +29,12 @@ import org.remora.tests.support.Slow;
 class TypedLimitTest {
   private static final long LIMIT = 4 << 20;
   private static final Service<Shelf> SHELF =
-      Service.of(Shelf::new, Put.class, Grow.class, Remove.class, Echo.class, Bytes.class);
+      Service.of(
+          Shelf::new, Put.class, Grow.class, Remove.class, Echo.class, Echoes.class, Bytes.class);
 
   static final class Shelf {
     final Map<Integer, byte[]> boxes = new TreeMap<>();
+    int echoes;
   }
 
   @SuppressWarnings("ArrayRecordComponent") // It is never compared.
@@ -60,7 +65,15 @@ class TypedLimitTest {
   record Echo(int bytes) implements Command<Shelf, byte[]> {
     @Override
     public byte[] applyTo(Shelf shelf) {
+      shelf.echoes++;
       return new byte[bytes];
+    }
+  }
+
+  record Echoes() implements Query<Shelf, Integer> {
+    @Override
+    public Integer answer(Shelf shelf) {
+      return shelf.echoes;
     }
   }
 
@@ -87,7 +100,7 @@ class TypedLimitTest {
       try {
         group.any().submit(isShort ? new Grow(key, 20_000) : new Put(key, new byte[20_000])).join();
       } catch (CompletionException refused) {
-        assertThat(refused).hasMessageContainingAll("FullException", "allowWhenFull");
+        assertThat(refused).hasMessageContainingAll("FullException", "Delete data");
         return key;
       }
     }
@@ -98,7 +111,7 @@ class TypedLimitTest {
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})
   void aFullStateTakesOnlyDeletesUntilItHasRoom(boolean byzantine, boolean isShort)
       throws Exception {
-    try (var group = start(SHELF.allowWhenFull(Remove.class), byzantine)) {
+    try (var group = start(SHELF, byzantine)) {
       int refused = fill(group, isShort);
       long bytes = group.any().read(new Bytes()).join();
       assertThat(bytes).isEqualTo(20_000L * refused).isBetween(LIMIT * 9 / 10, LIMIT * 8 / 7);
@@ -130,11 +143,10 @@ class TypedLimitTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aFailedMigrationDoesNotKeepTheStateFull(boolean byzantine) throws Exception {
-    Service<Shelf> service = SHELF.allowWhenFull(Remove.class);
-    try (var group = start(service, byzantine)) {
+    try (var group = start(SHELF, byzantine)) {
       fill(group, false);
       Service<Shelf> faulty =
-          service.version(
+          SHELF.version(
               2,
               shelf -> {
                 throw new IllegalStateException("faulty");
@@ -146,26 +158,98 @@ class TypedLimitTest {
     }
   }
 
-  /** An operator learns of the missing call only when the state is full. */
+  /** One class adds and deletes. Its refusals must not keep the shorter commands out. */
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Slow
-  void aLaterProgramCanAllowACommandWhileTheStateIsFull(boolean byzantine) throws Exception {
-    Service<Shelf> mended = SHELF.allowWhenFull(Remove.class);
+  void aFullStateTakesWhatDoesNotEnlargeIt(boolean byzantine) throws Exception {
     try (var group = start(SHELF, byzantine)) {
-      fill(group, true);
-      group.upgrade(1, mended);
-      assertThatThrownBy(group.member(1).submit(new Remove(1_000))::join)
-          .hasMessageContaining("full");
-
-      group.upgradeAll(mended).any().submit(new Remove(1_000)).join();
-
-      assertThat(group.any().read(new Bytes()).join()).isZero();
+      int keys = fill(group, false);
+      for (int i = 0; i < 20; i++) {
+        assertThatThrownBy(group.any().submit(new Put(keys + i, new byte[20_000]))::join)
+            .hasMessageContaining("full");
+      }
+      group.any().submit(new Put(0, new byte[10])).join();
+      assertThat(group.any().read(new Bytes()).join()).isEqualTo(20_000L * (keys - 1) + 10);
     }
   }
 
-  /** Replicas of release 0.4 refuse the vote, and must not differ from the others. */
+  /** A class that has once freed room runs without a trial for a while, and then adds data. */
+  @Search
+  @Test
+  void commandsWithoutATrialCannotKeepEnlargingAFullState() throws Exception {
+    try (var group = start(SHELF, false)) {
+      int keys = fill(group, false);
+      for (int i = 0; i < 300; i++) {
+        int key = i % 30 == 0 ? i / 30 : keys + i;
+        group.any().submit(new Put(key, new byte[19_000])).exceptionally(_ -> null).join();
+      }
+      assertThat(group.any().read(new Bytes()).join()).isLessThan(LIMIT * 9 / 8);
+    }
+  }
+
+  record Customer(String name, String street, String city, String phone, String mail) {}
+
+  static final class Customers {
+    final Map<String, Customer> all = new TreeMap<>();
+  }
+
+  record AddAll(Map<String, Customer> some) implements Command<Customers, Integer> {
+    @Override
+    public Integer applyTo(Customers customers) {
+      customers.all.putAll(some);
+      return customers.all.size();
+    }
+  }
+
+  /** A customer takes 40 bytes for its entry, 32 for its record and 48 for each of six texts. */
+  @Search
+  @Test
+  void smallRecordsCountWithTheirHeapAndPassTheLimitByAtMostAnEighth() throws Exception {
+    var builder = TestGroup.of(1, Service.of(Customers::new, AddAll.class)).seed(Seeds.SEED);
+    try (var group = builder.productionSizes().withoutReplay().set("state-limit", "4MiB").start()) {
+      StateLimit limit = group.member(1).stateLimit().orElseThrow();
+      group.await("the limit", () -> limit.bytes().isPresent());
+      int count = 0;
+      for (int before = -1; count > before; ) {
+        before = count;
+        Map<String, Customer> some = new TreeMap<>();
+        for (int n = count; n < count + 100; n++) {
+          some.put("c" + n, new Customer("n" + n, "s" + n, "c" + n, "p" + n, "m" + n));
+        }
+        count = group.any().submit(new AddAll(some)).exceptionally(_ -> 0).join();
+        count = Math.max(count, before);
+      }
+      assertThat(limit.size()).isBetween(LIMIT, LIMIT * 9 / 8);
+      assertThat(360L * count).isBetween(LIMIT * 3 / 4, LIMIT * 9 / 8);
+    }
+  }
+
+  /** The replicas keep each result until the client has it, so they must not run far ahead. */
+  @Search
+  @Test
+  void aBurstOfCommandsWithLargeResultsIsAppliedAsItsClientTakesThem() throws Exception {
+    try (var group = start(SHELF, false);
+        var client = group.client(SHELF)) {
+      List<CompletableFuture<Integer>> lengths = new ArrayList<>();
+      for (int i = 0; i < 64; i++) {
+        lengths.add(client.submit(new Echo(500_000 + i)).thenApply(bytes -> bytes.length));
+      }
+      group.await("the first result", lengths.getFirst()::isDone);
+      assertThat(echoes(group)).isLessThan(8);
+      for (int i = 0; i < 64; i++) {
+        group.await("a result", lengths.get(i)::isDone);
+        assertThat(lengths.get(i)).isCompletedWithValue(500_000 + i);
+      }
+      assertThat(echoes(group)).isEqualTo(64);
+    }
+  }
+
+  private static int echoes(TestGroup<Replicated<Shelf>> group) {
+    return group.any().read(new Echoes()).join();
+  }
+
+  /** Stored entries may hold such a vote, and their replay must refuse it again. */
   @Test
   void aVoteBeforeTheFeatureChangesNothing() {
     StateMachine machine = StateLimit.amongLiars(SHELF.machine(), 3);
@@ -179,12 +263,6 @@ class TypedLimitTest {
     }
 
     assertThat(machine.snapshot()).isEqualTo(before);
-  }
-
-  @Test
-  void onlyADeclaredCommandCanBeAllowed() {
-    assertThatThrownBy(SHELF.allowWhenFull(Jobs.class)::machine)
-        .hasMessageContaining("is not part of this service");
   }
 
   /** Each client leaves a result that it never confirms. The store's snapshot has what is kept. */

@@ -153,7 +153,6 @@ final class WrappedServiceTest {
             PLAIN,
             SECOND,
             TIMED,
-            PLAIN.allowWhenFull(Add.class),
             PLAIN.withUndo(),
             PLAIN.withDecisions(sum -> new DecisionTable()))) {
       assertThatThrownBy(() -> start(byzantine, () -> new Partial(service.machine())).close())

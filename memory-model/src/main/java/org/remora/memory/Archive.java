@@ -187,6 +187,12 @@ public interface Archive extends AutoCloseable {
       throw new UnsupportedOperationException("this archive cannot read single parts of a state");
     }
 
+    /**
+     * Keeps the parts readable until {@link #close}, even if a log that shares this room no longer
+     * needs them.
+     */
+    default void hold() {}
+
     /** Frees the room. Parts that were not yet taken are lost. */
     @Override
     void close();

@@ -36,6 +36,9 @@ public class StatefulReplica extends FakeReplica implements ReplicatedState.Owne
   public void sessionEnded(Sessions.Session session) {}
 
   @Override
+  public void commandSkipped(Command command, boolean lacksRoom) {}
+
+  @Override
   public void commandRefused(Command command, boolean hasEnded) {
     changes.add("refused");
   }

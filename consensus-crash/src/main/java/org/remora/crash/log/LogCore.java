@@ -347,6 +347,11 @@ final class LogCore
   }
 
   @Override
+  public void commandSkipped(Command command, boolean lacksRoom) {
+    requests.appends().skipped(command, lacksRoom);
+  }
+
+  @Override
   public void reconfigured(Configuration next) {
     membersChanged();
     leadership.progress().judge();

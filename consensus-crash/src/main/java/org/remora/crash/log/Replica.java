@@ -105,7 +105,7 @@ public final class Replica
     check(command);
     return ask(
         meters.command(
-            result -> core.requests.appends().append(Command.Kind.APPLY, command, result)));
+            result -> core.requests.appends().append(Command.Kind.NEXT, command, result)));
   }
 
   /**

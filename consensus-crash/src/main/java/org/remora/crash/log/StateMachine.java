@@ -124,7 +124,8 @@ public interface StateMachine {
    *
    * <p>Beyond that the log drops the results of the sessions that were used longest ago, and a
    * repeat of their commands fails with a {@link SessionEndedException}. It keeps 8 MiB in any
-   * case, and the results of the last command's session.
+   * case, and besides that the results of the last command's session. No session has more than 8
+   * MiB, unless that is one result.
    */
   default long keptResultBytesMax() {
     return Long.MAX_VALUE;

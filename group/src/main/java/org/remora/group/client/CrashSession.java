@@ -127,7 +127,7 @@ final class CrashSession implements Session {
   private void answered(Value answer, int count) {
     ValueReader in = new ValueReader(answer);
     if (in.takeByte() == 0) {
-      appends.preferred = 0; // A follower needs a round for each command, so look for the leader.
+      appends.preferred = 0; // The leader answers sooner, so look for it.
     }
     for (int left = count; left > 0 && !in.isAtEnd() && key != 0; left--) {
       int kind = in.takeByte();

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.flat.FlatCodec;
@@ -53,6 +54,9 @@ public final class Codec {
 
   /** Null if only Jackson can code the type. */
   private final @Nullable FlatCodec flat;
+
+  /** Whether a decoded state has had a {@code LinkedHashMap} in access order. */
+  volatile boolean hasAccessOrder;
 
   private Codec(ObjectMapper mapper, JavaType type, boolean state, @Nullable FlatCodec flat) {
     this.flat = flat;
@@ -202,12 +206,12 @@ public final class Codec {
     }
   }
 
-  /** The bytes of a value's encoding, plus so many for each element of its collections. */
-  long weigh(Object value, int bytesPerItem) {
+  /** The bytes of a value's encoding, plus a number that follows from the counts of its output. */
+  long weigh(Object value, ToLongFunction<Output> further) {
     Counter counter = new Counter();
     try {
-      long items = encode(Value.EMPTY, value, counter::reset, Long.MAX_VALUE);
-      return counter.bytes + bytesPerItem * items;
+      Output out = encode(Value.EMPTY, value, counter::reset, Long.MAX_VALUE);
+      return counter.bytes + further.applyAsLong(out);
     } catch (RuntimeException e) {
       throw problem(e);
     }
@@ -232,8 +236,8 @@ public final class Codec {
     }
   }
 
-  /** Returns the number of elements in the value's collections. */
-  private long encode(
+  /** Returns the output that has written the bytes. */
+  private Output encode(
       Value header, @Nullable Object value, Supplier<OutputStream> target, long itemsMax) {
     return nesting.run(factory -> {
       try {
@@ -260,7 +264,7 @@ public final class Codec {
     return bytes;
   }
 
-  private long write(@Nullable Object value, Output out) {
+  private Output write(@Nullable Object value, Output out) {
     try (out) {
       writer.writeValue(out, value);
     } catch (RuntimeException e) {
@@ -268,7 +272,7 @@ public final class Codec {
       throw e instanceof JacksonException ? e : new IllegalArgumentException(e.getMessage(), e);
     }
     out.checkDetached();
-    return out.items;
+    return out;
   }
 
   /**
@@ -339,7 +343,14 @@ public final class Codec {
 
   private @Nullable Object readState(
       TokenStreamFactory factory, Nesting.Job<JsonParser> open, boolean discards) {
-    Reading.Pass pass = each -> read(reader.withAttribute(Reading.class, each), open.run(factory));
+    Reading.Pass pass =
+        each -> {
+          Object value = read(reader.withAttribute(Reading.class, each), open.run(factory));
+          if (each.hasAccessOrder) {
+            hasAccessOrder = true;
+          }
+          return value;
+        };
     try {
       return discards ? pass.run(Reading.discarding()) : Reading.complete(pass);
     } catch (StackOverflowError e) {

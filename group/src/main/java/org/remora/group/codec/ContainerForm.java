@@ -266,6 +266,9 @@ final class ContainerForm implements Form {
     if (!container.fits(declared)) {
       throw new IllegalArgumentException(container + " is no " + declared.getSimpleName());
     }
+    if (reading != null && container == Container.ACCESS_ORDER_MAP) {
+      reading.hasAccessOrder = true;
+    }
     String order = container.hasComparator() ? nextText(in) : NATURAL;
     Comparator<?> comparator = comparators.get(order);
     if (comparator == null && !order.equals(NATURAL)) {

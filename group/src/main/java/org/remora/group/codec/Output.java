@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.compact.ObjectNumbers;
+import tools.jackson.core.Base64Variant;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.TokenStreamFactory;
@@ -61,6 +62,12 @@ final class Output extends JsonGeneratorDelegate {
   long items;
 
   private long itemsMax = Long.MAX_VALUE;
+
+  /**
+   * About the heap that the written objects, texts, arrays and numbers take, besides their bytes.
+   * The replicas compare this number, so never change its terms.
+   */
+  long objectBytes;
 
   Output(TokenStreamFactory factory, OutputStream bytes, boolean state, long itemsMax) {
     this(factory, bytes, state, null, null);
@@ -159,6 +166,59 @@ final class Output extends JsonGeneratorDelegate {
 
   void leave(Object value) {
     open.remove(value);
+  }
+
+  @Override
+  public JsonGenerator writeStartObject(Object value) {
+    objectBytes += 16;
+    return super.writeStartObject(value);
+  }
+
+  @Override
+  public JsonGenerator writeStartArray(Object value, int size) {
+    objectBytes += 16;
+    return super.writeStartArray(value, size);
+  }
+
+  @Override
+  public JsonGenerator writeString(String text) {
+    objectBytes += 44; // the String, its array, and their padding
+    return super.writeString(text);
+  }
+
+  @Override
+  public JsonGenerator writeBinary(Base64Variant variant, byte[] bytes, int offset, int length) {
+    objectBytes += 44;
+    return super.writeBinary(variant, bytes, offset, length);
+  }
+
+  /** A number in a collection is an object of its own. */
+  private void countNumber() {
+    objectBytes += streamWriteContext().inArray() ? 24 : 8;
+  }
+
+  @Override
+  public JsonGenerator writeNumber(int number) {
+    countNumber();
+    return super.writeNumber(number);
+  }
+
+  @Override
+  public JsonGenerator writeNumber(long number) {
+    countNumber();
+    return super.writeNumber(number);
+  }
+
+  @Override
+  public JsonGenerator writeArray(int[] numbers, int offset, int length) {
+    objectBytes += 16 + 3L * length;
+    return super.writeArray(numbers, offset, length);
+  }
+
+  @Override
+  public JsonGenerator writeArray(long[] numbers, int offset, int length) {
+    objectBytes += 16 + 7L * length;
+    return super.writeArray(numbers, offset, length);
   }
 
   // Processors differ in the bits of the NaN that they compute.

@@ -39,6 +39,9 @@ final class Reading {
 
   private long gaps;
 
+  /** Whether this pass has met a {@code LinkedHashMap} in access order. */
+  boolean hasAccessOrder;
+
   /** Decodes all bytes once. */
   interface Pass {
     @Nullable Object run(Reading reading);

@@ -70,6 +70,9 @@ public final class Schema {
   /** The heap that an element of a collection takes, besides its encoding. Never change it. */
   private static final int ITEM_BYTES = 96;
 
+  /** The same without the element's own objects: an entry of a map. Never change it. */
+  private static final int ENTRY_BYTES = 48;
+
   /** Lets a generator copy byte strings, which Jackson passes to the context as objects. */
   private static final ObjectWriteContext WITH_BYTES =
       new ObjectWriteContext.Base() {
@@ -102,9 +105,8 @@ public final class Schema {
    *
    * @param states makes the initial state; null if the state is a database, which is not encoded
    * @param part a class inside the state that some requests are for; else null
-   * @param whenFull the commands that also run when the state is full
    * @param eventBytes the size of the kept events; 0 for the default
-   * @param undoes whether a failed command's changes of the heap are undone
+   * @param undoes whether the state is tested after each command
    */
   public record Declared(
       @Nullable Supplier<?> states,
@@ -114,7 +116,6 @@ public final class Schema {
       List<Class<? extends RuntimeException>> refusals,
       List<Class<?>> events,
       @Nullable Class<?> part,
-      List<Class<?>> whenFull,
       int eventBytes,
       boolean undoes) {}
 
@@ -164,7 +165,6 @@ public final class Schema {
     if (declared == null) {
       throw new IllegalArgumentException("pass the classes of the commands to Service.of");
     }
-    addWhenFull(roots);
     stateClass = declared.getRawClass();
     stateType =
         program.states == null
@@ -197,7 +197,7 @@ public final class Schema {
     SortedMap<String, JavaType> kept = new TreeMap<>(roots);
     requests.forEach((name, type) -> {
       if (Types.isRemoved(type.getRawClass())) {
-        Stream.of(REQUEST, RESULT, ANSWER, WHEN_FULL).forEach(kind -> kept.remove(kind + name));
+        Stream.of(REQUEST, RESULT, ANSWER).forEach(kind -> kept.remove(kind + name));
       }
     });
     Shape rest = new Shape(kept, program, part -> !Types.isRemoved(part));
@@ -216,19 +216,9 @@ public final class Schema {
     return rest;
   }
 
-  /** They are part of the shape, so that all replicas begin to allow one at the same entry. */
-  private void addWhenFull(Map<String, JavaType> roots) {
-    Map<String, JavaType> types = new TreeMap<>();
-    program.whenFull.forEach(type -> Types.addSubtypes(Types.of(type), types));
-    types.forEach((name, type) -> {
-      if (!byClass.containsKey(type.getRawClass())) {
-        throw undeclared(type.getRawClass());
-      }
-      roots.put(WHEN_FULL + name, Types.of(String.class));
-    });
-  }
-
-  /** Whether a shape lets commands of a kind run when the state is full. */
+  /**
+   * Whether a shape from before the feature {@code undo} lets a kind run when the state is full.
+   */
   public static boolean runsWhenFull(Shape known, Kind kind) {
     return known.has(WHEN_FULL + kind.name());
   }
@@ -241,7 +231,7 @@ public final class Schema {
         .findFirst();
   }
 
-  /** Whether a shape asks that failed commands are undone on the heap. */
+  /** Whether a shape asks for a test of the state after each command. */
   public static boolean undoes(Shape known) {
     return known.has(UNDO);
   }
@@ -264,7 +254,7 @@ public final class Schema {
   /** Refuses a state that holds a {@link Removed} constant or subtype. */
   public void checkRemovals(Object value) {
     if (hasRemovals) {
-      var _ = codecsWith(new RemovedValues()).state(stateType).weigh(value, 0);
+      var _ = codecsWith(new RemovedValues()).state(stateType).weigh(value, _ -> 0);
     }
   }
 
@@ -332,7 +322,6 @@ public final class Schema {
                 .toList(),
             program.events.stream().map(same).toList(),
             program.part,
-            program.whenFull.stream().map(same).toList(),
             program.eventBytes,
             program.undoes));
   }
@@ -340,6 +329,19 @@ public final class Schema {
   /** The classes of the state and of the requests. */
   public List<Class<?>> classes() {
     return Stream.concat(program.requests.stream(), Stream.of(stateClass)).toList();
+  }
+
+  /** The classes of the commands. */
+  public List<Class<?>> commandClasses() {
+    return byClass.keySet().stream()
+        .filter(Command.class::isAssignableFrom)
+        .sorted(Comparator.comparing(Class::getName))
+        .toList();
+  }
+
+  /** Whether a state that this schema has restored had a map that a mere {@code get} changes. */
+  public boolean hasAccessOrder() {
+    return state.hasAccessOrder;
   }
 
   /** The codec of this program's events. */
@@ -594,7 +596,12 @@ public final class Schema {
 
   /** An estimate of the heap that a state takes. It follows from the state alone. */
   public long heapBytes(Object value) {
-    return state.weigh(value, ITEM_BYTES);
+    return state.weigh(value, out -> ENTRY_BYTES * out.items + out.objectBytes);
+  }
+
+  /** The estimate before the feature {@code undo}. It misses the objects inside an element. */
+  public long heapBytesOfElements(Object value) {
+    return state.weigh(value, out -> ITEM_BYTES * out.items);
   }
 
   /** Tests a large snapshot without a second state. It finds less than {@link #tested} does. */

@@ -174,16 +174,14 @@ public final class Shape {
         && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
   }
 
-  /** A transient field of this program's classes, if there is one. */
-  public Optional<Field> transientField() {
+  /** The classes of this program whose fields are encoded, with their superclasses. */
+  public List<Class<?>> classes() {
     return nodes.stream()
         .filter(node -> node.kind == Kind.FIELDS)
         .flatMap(
             node -> Stream.<Class<?>>iterate(node.type, Objects::nonNull, Class::getSuperclass))
-        .flatMap(type -> Stream.of(type.getDeclaredFields()))
-        .filter(field ->
-            (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == Modifier.TRANSIENT)
-        .findFirst();
+        .distinct()
+        .toList();
   }
 
   /** Whether the program declares events. */

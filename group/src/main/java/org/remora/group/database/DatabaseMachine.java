@@ -91,6 +91,9 @@ public final class DatabaseMachine implements CoreMachine {
   /** The log's command that is being applied. */
   private Logged current = new Logged(Origin.TRUSTED, 0, Value.EMPTY);
 
+  /** Whether the present transaction has found the database at its position. */
+  private boolean isChecked;
+
   private boolean hasSize;
   private long bytesSinceRequest;
   private volatile @Nullable String failure;
@@ -296,9 +299,36 @@ public final class DatabaseMachine implements CoreMachine {
 
   /** As {@link ApplicationState#transact}; the frame is null for a step without effects. */
   Value transact(@Nullable Frame frame, Supplier<Value> step) {
+    return transact(frame, step, true);
+  }
+
+  /** The same for a command, which checks the database's position after it has run. */
+  Value transactCommand(Frame frame, Supplier<Value> step) {
+    return transact(frame, step, false);
+  }
+
+  /**
+   * Throws unless the open transaction can be committed. PostgreSQL aborts a transaction at its
+   * first error, even if the command has caught that. The next statement then fails at all members
+   * alike.
+   */
+  void checkTransaction() {
+    try {
+      notes.checkUnchanged();
+      isChecked = true;
+    } catch (RefusedException e) {
+      rollBack();
+      throw stop(e);
+    } catch (Exception e) {
+      throw new IllegalStateException("the transaction cannot go on: " + e.getMessage(), e);
+    }
+  }
+
+  private Value transact(@Nullable Frame frame, Supplier<Value> step, boolean checksFirst) {
     Position next = at.after(current, digest);
     Receipt receipt =
-        orStop(() -> isLevelBefore(next) ? commit(next, frame, step) : repeat(next, frame));
+        orStop(() ->
+            isLevelBefore(next) ? commit(next, frame, step, checksFirst) : repeat(next, frame));
     bytesSinceRequest += receipt.bytes();
     if (receipt.failed()) {
       throw failure(receipt.value().asText());
@@ -333,9 +363,13 @@ public final class DatabaseMachine implements CoreMachine {
     return receipt;
   }
 
-  private Receipt commit(Position next, @Nullable Frame frame, Supplier<Value> step)
+  private Receipt commit(
+      Position next, @Nullable Frame frame, Supplier<Value> step, boolean checksFirst)
       throws Exception {
-    notes.checkUnchanged();
+    isChecked = checksFirst;
+    if (checksFirst) {
+      notes.checkUnchanged();
+    }
     if (frame != null) {
       frame.recordEffects();
     }
@@ -348,6 +382,9 @@ public final class DatabaseMachine implements CoreMachine {
     } catch (Throwable thrown) {
       undo(thrown);
       receipt = new Receipt(next.hash(), true, Value.of(Thrown.text(thrown)), Value.EMPTY);
+    }
+    if (!isChecked) {
+      notes.checkUnchanged(); // A refusal by a database that has lost commits must not count.
     }
     moveTo(next); // first, or other threads would see a database that is ahead
     notes.commit(next, receipt);
@@ -769,7 +806,6 @@ public final class DatabaseMachine implements CoreMachine {
     }
   }
 
-  /** Only replicas of releases without databases ask for this. */
   @Override
   public Value snapshot() {
     throw new UnsupportedOperationException("a database has snapshots only in parts");

@@ -6,7 +6,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.remora.group.Database;
 import org.remora.group.StateLimit;
+import org.remora.group.codec.Schema;
 import org.remora.group.service.ApplicationState;
+import org.remora.group.service.Call;
 import org.remora.group.service.Frame;
 import org.remora.group.service.ServiceBackup;
 import org.remora.group.service.ServiceCore;
@@ -41,7 +43,7 @@ final class DatabaseState implements ApplicationState {
 
   @Override
   public Value transact(Frame frame, Supplier<Value> step) {
-    return machine.transact(frame, step);
+    return machine.transactCommand(frame, step);
   }
 
   @Override
@@ -50,7 +52,7 @@ final class DatabaseState implements ApplicationState {
   }
 
   @Override
-  public void admit(Value command, BooleanSupplier isExempt) {
+  public void admit(Schema.Kind kind, Value command, BooleanSupplier isExempt) {
     boolean isLimited = core.limit.bytes().isPresent() && !isExempt.getAsBoolean();
     bytesBefore = isLimited ? machine.orStop(database::bytes) : -1;
     if (isLimited && bytesBefore < 0) {
@@ -62,7 +64,8 @@ final class DatabaseState implements ApplicationState {
   }
 
   @Override
-  public void checkOutcome() {
+  public void checkOutcome(Call call) {
+    machine.checkTransaction();
     if (bytesBefore < 0) {
       return;
     }
@@ -76,13 +79,11 @@ final class DatabaseState implements ApplicationState {
   }
 
   @Override
-  public void succeeded(String name) {}
-
-  @Override
   public Value migrate(Migration migration) {
     Supplier<Value> steps =
         () -> {
           migration.steps().forEach(step -> step.accept(database));
+          machine.checkTransaction();
           return Value.EMPTY;
         };
     if (migration.steps().isEmpty()) {

@@ -40,13 +40,19 @@ public interface ApplicationState {
    * @param isExempt whether the command also runs when the state is full
    * @throws org.remora.group.StateLimit.FullException to refuse it
    */
-  void admit(Value command, BooleanSupplier isExempt);
+  void admit(Schema.Kind kind, Value command, BooleanSupplier isExempt);
 
   /** Called after a command, if the state {@link #canUndo} it. It may refuse the command. */
-  void checkOutcome();
+  void checkOutcome(Call call);
 
-  /** A command of this class has succeeded. */
-  void succeeded(String name);
+  /** A command has succeeded. Its result is null unless the state {@link #canUndo} it. */
+  default void succeeded(Call call, @Nullable Value result) {}
+
+  /** A command has thrown, or else was refused after it had returned. */
+  default void failed(Call call, @Nullable Throwable thrown) {}
+
+  /** The state has changed without a command, so the commands so far do not lead to it. */
+  default void forgetCommands() {}
 
   /**
    * A change of the program.

@@ -116,10 +116,14 @@ final class CommandContext implements Context {
                 .toValue()));
   }
 
+  long seed() {
+    return draw(0).takeLong();
+  }
+
   @Override
   public Random random() {
     if (random == null) {
-      random = new Random(draw(0).takeLong()); // The specification fixes its algorithm.
+      random = new Random(seed()); // The specification fixes its algorithm.
     }
     return random;
   }

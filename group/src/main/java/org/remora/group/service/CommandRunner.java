@@ -30,15 +30,6 @@ final class CommandRunner {
 
   private final ServiceCore core;
 
-  /** The number of commands that have thrown. */
-  long failures;
-
-  /** Whether a test compares the state before and after a command that throws. */
-  boolean checksFailures;
-
-  /** The first such command that has changed the state, as text for users. */
-  @Nullable String halfApplied;
-
   CommandRunner(ServiceCore core) {
     this.core = core;
   }
@@ -85,10 +76,10 @@ final class CommandRunner {
       // A query counts for nothing, because a program that lacks it has refused it above.
       if (core.frame.rules.limitsState() && request.value() instanceof Command) {
         // Nobody could repeat a timer that is refused.
-        core.state.admit(command, () -> isTimer || runsWhenFull(request));
+        core.state.admit(request.kind(), command, () -> isTimer || runsWhenFull(request));
       }
       mayBeTyped = true;
-      return execute(origin, index, request, isTimer);
+      return execute(origin, index, command, request, isTimer);
     } catch (RuntimeException thrown) {
       Value refusal = mayBeTyped && !isTimer ? refusal(thrown) : null;
       if (refusal == null) {
@@ -111,7 +102,9 @@ final class CommandRunner {
   private boolean runsWhenFull(Schema.Request request) {
     Shape shape = core.agreed.shape();
     return request.value() instanceof Electorate.Vote
-        || (shape != null && Schema.runsWhenFull(shape, request.kind()));
+        || (shape != null
+            && !core.frame.rules.undoes()
+            && Schema.runsWhenFull(shape, request.kind()));
   }
 
   private @Nullable Value refusal(RuntimeException thrown) {
@@ -151,66 +144,54 @@ final class CommandRunner {
     }
   }
 
-  private Value execute(Origin origin, long index, Schema.Request request, boolean isTimer) {
-    if (!(request.value() instanceof Command<?, ?> command)) {
+  private Value execute(
+      Origin origin, long index, Value bytes, Schema.Request request, boolean isTimer) {
+    if (!(request.value() instanceof Command)) {
       throw new IllegalArgumentException(request.kind().name() + " is a query, not a command");
     }
     CommandContext context =
-        command instanceof Command.InContext
+        request.value() instanceof Command.InContext
             ? new CommandContext(core.frame, core.agreed, origin, core.frame.version)
             : null;
+    Call call =
+        new Call(
+            bytes,
+            request,
+            origin,
+            index,
+            core.voters.replicas().size(),
+            context == null ? null : new TapedContext(context));
+    Object state = core.state.get();
     Object result;
     Value encoded = null;
-    boolean hasSucceeded = false;
-    Value before = checksFailures && !core.state.canUndo() ? core.state.encode() : null;
+    boolean hasReturned = false;
     try {
-      result = applyTo((Command<Object, ?>) command, targetOf(request), origin, index, context);
+      result = call.applyTo(state, core.program);
+      hasReturned = true;
       if (core.state.canUndo()) {
         encoded = request.kind().result().encode(Value.EMPTY, result);
-        core.state.checkOutcome();
+        core.state.checkOutcome(call);
       }
-      hasSucceeded = true;
-    } finally {
-      if (context != null) {
-        context.end(hasSucceeded);
-        core.hasReadTime |= context.hasReadTime;
+    } catch (Throwable thrown) {
+      end(context, false);
+      if (!Thrown.isOfThisJvm(thrown)) {
+        core.state.failed(call, hasReturned ? null : thrown);
       }
-      if (!hasSucceeded) {
-        failed(request, before);
-      }
+      throw thrown;
     }
+    end(context, true);
     markUsed(isTimer);
-    core.state.succeeded(request.kind().name());
+    core.state.succeeded(call, encoded);
     return encoded != null
         ? encoded
         : encode(request, result, " was applied, but its result cannot be encoded: ");
   }
 
-  private void failed(Schema.Request request, @Nullable Value before) {
-    failures++;
-    Value after = before == null || halfApplied != null ? null : core.state.encode();
-    if (before != null && after != null && !after.equals(before)) {
-      halfApplied =
-          request.kind().name()
-              + " has thrown after it changed "
-              + core.program.schema().difference(before, after);
-    }
-  }
-
-  private @Nullable Object applyTo(
-      Command<Object, ?> command,
-      Object state,
-      Origin origin,
-      long index,
-      @Nullable CommandContext context) {
+  private void end(@Nullable CommandContext context, boolean hasSucceeded) {
     if (context != null) {
-      return ((Command.InContext<Object, ?>) command).applyTo(state, context);
-    } else if (command instanceof Command.WithOrigin<Object, ?> placed) {
-      return placed.applyTo(state, origin, index);
-    } else if (command instanceof Electorate.Vote<Object, ?> vote) {
-      return vote.count(state, origin, core.voters.replicas().size());
+      context.end(hasSucceeded);
+      core.hasReadTime |= context.hasReadTime;
     }
-    return command.applyTo(state);
   }
 
   private Object targetOf(Schema.Request request) {

@@ -45,6 +45,9 @@ final class Control {
   /** The same for {@link org.remora.memory.release.Release#SERVICE_RULES}. */
   static final Value RULES_ON = Value.of(new byte[] {-1, 'r', 'u'});
 
+  /** The same for {@link org.remora.memory.release.Release#UNDO}. */
+  static final Value UNDO_ON = Value.of(new byte[] {-1, 'u', 'n'});
+
   /** No log names this sender. */
   static final Origin LOG = Origin.replica(Integer.MAX_VALUE);
 

@@ -32,6 +32,8 @@ public interface CoreMachine
       var _ = apply(Control.LOG, index, Control.LIMITS_ON);
     } else if (feature.equals(Release.SERVICE_RULES)) {
       var _ = apply(Control.LOG, index, Control.RULES_ON);
+    } else if (feature.equals(Release.UNDO)) {
+      var _ = apply(Control.LOG, index, Control.UNDO_ON);
     }
   }
 

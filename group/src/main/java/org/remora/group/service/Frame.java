@@ -1,6 +1,8 @@
 package org.remora.group.service;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -10,21 +12,25 @@ import org.remora.memory.parts.Parts;
 
 /**
  * What a service replicates beside the application's state. A snapshot of format 2 is the CBOR
- * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Format 3 adds the limits, and
- * format 4 the resets of the time and the outcome of a switch. The {@link StoredRules} choose the
- * format, because a replay must repeat the bytes that were signed. Without any feature, a frame
- * that is not in use gives format 1.
+ * array {@code [2, [bytes of the frame, snapshot of format 1]]}. Format 3 adds the limits, format 4
+ * the resets of the time and the outcome of a switch, and format 5 what decides an undo. The {@link
+ * StoredRules} choose the format, because a replay must repeat the bytes that were signed. Without
+ * any feature, a frame that is not in use gives format 1.
  */
 public final class Frame {
   private static final int FORMAT = 2;
   private static final int FORMAT_WITH_LIMITS = 3;
   private static final int FORMAT_WITH_RULES = 4;
+  private static final int FORMAT_WITH_UNDO = 5;
   private static final Value HEADER = header(FORMAT);
 
-  /** In format 4, the bits of one byte say which of these sections follow. */
+  /** From format 4 on, the bits of one byte say which of these sections follow. */
   private static final int LIMITS = 1;
 
   private static final int OUTCOME = 2;
+
+  /** Format 4 always has this section, and not its bit. */
+  private static final int RESETS = 4;
 
   /** So many bytes of a snapshot are enough for {@link #prefixBytes}. */
   static final int SIZE_BYTES = HEADER.length() + Integer.BYTES;
@@ -73,6 +79,11 @@ public final class Frame {
   @Nullable ValueWriter effects;
 
   final SizeEstimate size = new SizeEstimate();
+  final FullState full = new FullState();
+
+  /** By the name of a command, how many of them were followed by a test of the state. */
+  final Map<String, Integer> tests = new TreeMap<>();
+
   Timers timers = new Timers();
   Events events = new Events();
   final AgreedTime time = new AgreedTime();
@@ -128,7 +139,7 @@ public final class Frame {
 
   /** The bytes of a snapshot before the application's state. */
   Value prefix() {
-    if (!begun && !hasShape() && rules == StoredRules.NONE) {
+    if (!begun && !hasShape() && rules.equals(StoredRules.NONE)) {
       return Value.EMPTY;
     }
     ValueWriter out =
@@ -144,11 +155,15 @@ public final class Frame {
     time.put(out);
     proposals.put(out);
     Control.put(out.putLong(compared), comparing);
-    int format =
-        rules.resetsTime() ? FORMAT_WITH_RULES : rules.limitsState() ? FORMAT_WITH_LIMITS : FORMAT;
-    if (format == FORMAT_WITH_RULES) {
-      int sections = (rules.limitsState() ? LIMITS : 0) | (outcome.isOpen() ? OUTCOME : 0);
-      time.putResets(out.putByte(sections));
+    int format = format();
+    if (format >= FORMAT_WITH_RULES) {
+      out.putByte(
+          (rules.limitsState() ? LIMITS : 0)
+              | (outcome.isOpen() ? OUTCOME : 0)
+              | (rules.undo() && rules.resetsTime() ? RESETS : 0));
+    }
+    if (rules.resetsTime()) {
+      time.putResets(out);
     }
     if (outcome.isOpen()) {
       outcome.put(out);
@@ -156,10 +171,24 @@ public final class Frame {
     if (rules.limitsState()) {
       size.put(out.putValue(limitVotes).putByte(partial ? 1 : 0));
     }
+    if (rules.undo()) {
+      full.put(out);
+      out.putInt(tests.size());
+      tests.forEach((name, count) -> out.putValue(Value.of(name)).putInt(count));
+    }
     return new ValueWriter()
         .putBytes(header(format))
         .putValue(out.putBytes(events.encode()).toValue())
         .toValue();
+  }
+
+  private int format() {
+    if (rules.undo()) {
+      return FORMAT_WITH_UNDO;
+    }
+    return rules.resetsTime()
+        ? FORMAT_WITH_RULES
+        : rules.limitsState() ? FORMAT_WITH_LIMITS : FORMAT;
   }
 
   static Value join(Value prefix, Value state) {
@@ -186,11 +215,12 @@ public final class Frame {
       frame.compared = in.takeLong();
       frame.comparing = Control.takeReplicas(in);
       int format = snapshot.byteAt(1);
-      int sections = format == FORMAT_WITH_RULES ? in.takeByte() : 0;
+      int sections = format >= FORMAT_WITH_RULES ? in.takeByte() : 0;
       frame.rules =
-          StoredRules.of(
+          new StoredRules(
               (sections & LIMITS) != 0 || format == FORMAT_WITH_LIMITS,
-              format == FORMAT_WITH_RULES);
+              (sections & RESETS) != 0 || format == FORMAT_WITH_RULES,
+              format == FORMAT_WITH_UNDO);
       if (frame.rules.resetsTime()) {
         frame.time.takeResets(in);
       }
@@ -201,6 +231,12 @@ public final class Frame {
         frame.limitVotes = Control.takeCopy(in);
         frame.partial = in.takeByte() == 1;
         frame.size.take(in);
+      }
+      if (frame.rules.undo()) {
+        frame.full.take(in);
+        for (int left = in.takeInt(); left > 0; left--) {
+          frame.tests.put(in.takeValue().asText(), in.takeInt());
+        }
       }
       frame.events.take(in);
       in.end();
@@ -224,9 +260,9 @@ public final class Frame {
   private static boolean isFramed(Value snapshot) {
     if (snapshot.length() > 1
         && snapshot.byteAt(0) == HEADER.byteAt(0)
-        && snapshot.byteAt(1) > FORMAT_WITH_RULES) {
+        && snapshot.byteAt(1) > FORMAT_WITH_UNDO) {
       throw new IllegalArgumentException(
-          "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 to 4");
+          "the format has version " + snapshot.byteAt(1) + ", but this Remora reads 1 to 5");
     }
     return snapshot.length() > HEADER.length()
         && snapshot.byteAt(1) >= FORMAT

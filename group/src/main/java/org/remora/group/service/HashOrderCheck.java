@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Service;
+import org.remora.group.codec.Schema;
+import org.remora.group.writes.Writes;
 import org.remora.memory.Value;
 import org.slf4j.LoggerFactory;
 
@@ -92,8 +94,9 @@ final class HashOrderCheck {
         }
       }
     }
+    Schema schema = program.schema().in(loader);
     return new Program(
-        program.schema().in(loader),
+        schema,
         program.senders(),
         program.migrations(),
         program.afterRestore(),
@@ -101,7 +104,8 @@ final class HashOrderCheck {
         program.hasRefusals(),
         program.clockPeriod(),
         false,
-        program.decisions());
+        program.decisions(),
+        new Writes(schema.commandClasses()));
   }
 
   private boolean isOwnService(Field field) throws IllegalAccessException {

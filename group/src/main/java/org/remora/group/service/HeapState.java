@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Service;
 import org.remora.group.StateLimit;
@@ -18,9 +19,7 @@ import org.remora.group.codec.Shape;
 import org.remora.memory.Value;
 import org.slf4j.LoggerFactory;
 
-/**
- * A service's state as objects on the heap. It undoes a command only if the program asks for it.
- */
+/** A service's state as objects on the heap. */
 final class HeapState implements ApplicationState {
   /** How many of the first commands of each class are followed by a test of the state. */
   private static final int TESTS_MAX = 8;
@@ -38,6 +37,12 @@ final class HeapState implements ApplicationState {
 
   private final ServiceCore core;
   private final Savepoint savepoint;
+  private final Undo undo;
+
+  /** Whether the running command is on {@linkplain FullState trial}. */
+  private boolean isTried;
+
+  /** As {@link Frame#tests}, for a machine that cannot undo. */
   private final Map<String, Integer> uses = new HashMap<>();
 
   /** Gets the size from a job, if one is needed; null until that is decided for this state. */
@@ -49,6 +54,7 @@ final class HeapState implements ApplicationState {
     holder = new StateHolder(core.program.restore(core.program.schema().initial()));
     snapshots = new Snapshots(core, holder);
     savepoint = new Savepoint(core, holder);
+    undo = new Undo(core, holder, snapshots);
   }
 
   @Override
@@ -60,40 +66,93 @@ final class HeapState implements ApplicationState {
 
   @Override
   public boolean canUndo() {
-    return savepoint.isSet();
+    return core.frame.rules.undoes() ? undo.isPossible() : savepoint.isSet();
   }
 
   @Override
   public Value transact(Frame frame, Supplier<Value> step) {
-    // The agreed shape decides, so that all replicas begin to undo at the same entry.
+    isTried = false;
+    if (frame.rules.undoes()) {
+      undo.prepare();
+      return step.get();
+    }
+    return testsEachCommand() ? savepoint.around(step) : step.get();
+  }
+
+  /** The agreed shape decides, so that all replicas begin at the same entry. */
+  private boolean testsEachCommand() {
     Shape shape = core.agreed.shape();
-    return shape != null && Schema.undoes(shape) ? savepoint.around(step) : step.get();
+    return shape != null && Schema.undoes(shape);
   }
 
   @Override
   public void undo(Throwable thrown) {}
 
   @Override
-  public void admit(Value command, BooleanSupplier isExempt) {
-    if (core.isFull() && !isExempt.getAsBoolean() && !core.limit.admits(1)) {
-      throw new StateLimit.FullException(
-          core.limit.size()
-              + " bytes. Raise the members' heaps or 'state-limit', or send a command of Service.allowWhenFull");
+  public void admit(Schema.Kind kind, Value command, BooleanSupplier isExempt) {
+    if (core.isFull() && !isExempt.getAsBoolean()) {
+      FullState.Way way =
+          core.frame.rules.undoes() && canUndo()
+              ? core.frame.full.admit(kind.name(), command.length(), core.frame.size.bytes)
+              : FullState.Way.REFUSE;
+      if (way == FullState.Way.REFUSE) {
+        throw full();
+      }
+      isTried = way == FullState.Way.TRY;
     }
     core.frame.size.count(command.length());
   }
 
-  @Override
-  public void checkOutcome() {
-    savepoint.check();
+  private StateLimit.FullException full() {
+    var _ = core.limit.admits(1); // The health then says that commands are refused.
+    return new StateLimit.FullException(
+        core.limit.size() + " bytes. Delete data, or raise the members' heaps or 'state-limit'");
   }
 
-  /**
-   * Takes a snapshot after the first uses of a command. Declared types do not show a comparator or
-   * a subclass, and the log may take its own next snapshot only after thousands of commands.
-   */
   @Override
-  public void succeeded(String name) {
+  public void checkOutcome(Call call) {
+    String name = call.request().kind().name();
+    if (testsEachCommand()) {
+      savepoint.check();
+    } else if (core.frame.tests.getOrDefault(name, 0) < TESTS_MAX) {
+      // Declared types do not show a comparator or a subclass, and only an encoding finds them.
+      savepoint.checkIfAtMost(TESTED_BYTES_MAX);
+      core.frame.tests.merge(name, 1, Integer::sum);
+    }
+    if (isTried) {
+      long bytes = measure(UNKNOWN);
+      long growth = bytes - core.frame.size.bytes;
+      core.frame.full.tried(name, call.bytes().length(), growth);
+      if (growth > 0) {
+        throw full();
+      }
+      take(bytes);
+    }
+  }
+
+  @Override
+  public void failed(Call call, @Nullable Throwable thrown) {
+    if (core.frame.rules.undoes() && canUndo()) {
+      undo.failed(call, thrown);
+    }
+  }
+
+  @Override
+  public void forgetCommands() {
+    snapshots.redoLog.restart(null);
+  }
+
+  @Override
+  public void succeeded(Call call, @Nullable Value result) {
+    if (!core.frame.rules.undoes()) {
+      test(call.request().kind().name());
+    } else if (result != null) {
+      undo.succeeded(call, result);
+    }
+  }
+
+  /** Takes a snapshot after the first uses of a command, where that cannot be undone. */
+  private void test(String name) {
     int used = uses.getOrDefault(name, 0);
     if (used < TESTS_MAX) {
       uses.put(name, used + 1);
@@ -119,43 +178,64 @@ final class HeapState implements ApplicationState {
     if (size.dueAfter == 0 || index <= size.dueAfter) {
       return;
     }
-    Object state = holder.get();
+    var _ = holder.get(); // waits for the job
     long bytes = measured == null ? UNKNOWN : measured.get();
     measured = null;
     if (core.frame.partial) {
-      size.measured(size.bytes); // The state that stands in may differ between programs.
-      return;
+      // The state that stands in may differ between programs.
+      size.measured(size.bytes, core.frame.rules);
+    } else {
+      take(measure(bytes));
     }
+  }
+
+  /**
+   * The size of state and timers. {@code ofState} is {@link #UNKNOWN} unless a job has found it.
+   */
+  private long measure(long ofState) {
     try {
-      bytes = bytes == UNKNOWN ? core.agreed.schema().heapBytes(state) : bytes;
-      size.measured(bytes + core.frame.timers.bytes());
+      return core.frame.timers.bytes()
+          + (ofState == UNKNOWN ? scale().applyAsLong(get()) : ofState);
     } catch (IllegalArgumentException reportedBySnapshots) {
-      size.measured(size.bytes);
+      return core.frame.size.bytes;
     }
-    core.limit.setSize(size.bytes);
+  }
+
+  private ToLongFunction<Object> scale() {
+    Schema schema = core.agreed.schema();
+    return core.frame.rules.undoes() ? schema::heapBytes : schema::heapBytesOfElements;
+  }
+
+  private void take(long bytes) {
+    boolean hasGrown = bytes > core.frame.size.bytes;
+    core.frame.size.measured(bytes, core.frame.rules);
+    core.limit.setSize(bytes);
+    core.frame.full.measured(core.isFull(), hasGrown);
   }
 
   void endCommand(long index) {
     SizeEstimate size = core.frame.size;
-    if (size.dueAfter == 0 && size.isDue(core.limit.bytes().orElse(Long.MAX_VALUE))) {
+    if (size.dueAfter == 0
+        && size.isDue(core.limit.bytes().orElse(Long.MAX_VALUE), core.frame.rules)) {
       size.dueAfter = index;
     }
   }
 
   /** Measures a large state on another thread. The result is the same without this call. */
   void endEntry() {
+    undo.endEntry();
     SizeEstimate size = core.frame.size;
     if (size.dueAfter != 0
         && measured == null
         && Math.max(size.bytes + size.work, snapshots.bytes) > MEASURED_BYTES_MAX) {
       AtomicLong result = new AtomicLong(UNKNOWN);
-      Schema schema = core.agreed.schema();
+      ToLongFunction<Object> scale = scale();
       measured = result;
       // Large commands may leave the state small, and then it must not pause. A capture during the
       // pause would count it as large, and the other replicas would keep more entries for this one.
       if (!snapshots.isStillSmall()) {
         // After a failure the next command tries again, and handles it.
-        holder.lend(state -> result.set(schema.heapBytes(state)), thrown -> result.set(UNKNOWN));
+        holder.lend(state -> result.set(scale.applyAsLong(state)), thrown -> result.set(UNKNOWN));
       }
     }
   }
@@ -186,6 +266,7 @@ final class HeapState implements ApplicationState {
         return whole;
       });
       measured = null;
+      forgetCommands();
       return Value.EMPTY;
     }
     if (isCollected) {
@@ -209,6 +290,7 @@ final class HeapState implements ApplicationState {
       program.schema().checkRemovals(changed);
     } else {
       holder.set(changed);
+      forgetCommands();
       snapshots.collected.clear();
       snapshots.bytes = Math.max(snapshots.bytes, first == null ? 0 : first.length());
     }
@@ -241,6 +323,7 @@ final class HeapState implements ApplicationState {
   public void clear() {
     var _ = holder.get(); // waits for all jobs
     holder.set(snapshots.beginToCollect(Collections.emptyIterator()));
+    forgetCommands();
     measured = null;
   }
 

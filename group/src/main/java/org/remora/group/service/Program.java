@@ -1,6 +1,8 @@
 package org.remora.group.service;
 
 import java.io.InputStream;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -10,10 +12,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Context;
 import org.remora.group.Service;
 import org.remora.group.codec.Schema;
+import org.remora.group.writes.Writes;
 import org.remora.memory.Value;
 
 /**
@@ -34,7 +38,8 @@ public record Program(
     boolean hasRefusals,
     @Nullable Duration clockPeriod,
     boolean isInDatabase,
-    UnaryOperator<Object> decisions) {
+    UnaryOperator<Object> decisions,
+    Writes writes) {
   Object decisionsIn(Object state) {
     return Objects.requireNonNull(decisions.apply(state), "the state has no DecisionTable");
   }
@@ -56,18 +61,28 @@ public record Program(
         || Schema.undoes(schema.shape());
   }
 
-  /** Names a transient field that nothing rebuilds, if there is one. */
+  /** Names a field whose value a restart would lose, if there is one. */
   Optional<String> lostField() {
-    return schema
-        .shape()
-        .transientField()
-        .filter(field -> afterRestore.isEmpty())
+    List<Class<?>> classes = schema.shape().classes();
+    return classes.stream()
+        .flatMap(type -> Stream.of(type.getDeclaredFields()))
+        .filter(field ->
+            Modifier.isTransient(field.getModifiers()) && !Modifier.isStatic(field.getModifiers()))
+        .filter(_ -> afterRestore.isEmpty())
+        .findFirst()
         .map(field ->
-            field.getDeclaringClass().getSimpleName()
-                + "."
-                + field.getName()
-                + " is transient, so a restart loses its value. Rebuild it with"
-                + " Service.afterRestore");
+            name(field)
+                + " is transient, so a restart loses its value. Rebuild it with Service.afterRestore")
+        .or(() ->
+            writes
+                .assignedStatic(classes)
+                .map(field ->
+                    name(field)
+                        + " is static, and a command assigns it, so a restart loses its value. Make it a field of the state"));
+  }
+
+  private static String name(Field field) {
+    return field.getDeclaringClass().getSimpleName() + "." + field.getName();
   }
 
   Object restore(Value bytes) {

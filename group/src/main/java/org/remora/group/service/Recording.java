@@ -18,14 +18,8 @@ final class Recording {
    */
   private static final long RESTORED_BYTES_MAX = 2 << 20;
 
-  /** The state is compared around each command that throws, up to so many bytes in all. */
-  private static final long COMPARED_BYTES_MAX = 64 << 20;
-
-  /**
-   * A command with its result, which is ⊥ if it failed; and whether it or one of its timers has
-   * thrown.
-   */
-  record Step(Origin origin, long index, Value command, Value result, boolean hasFailure) {
+  /** A command with its result, which is ⊥ if it failed. */
+  record Step(Origin origin, long index, Value command, Value result) {
     Value resultOn(ServiceMachine copy) {
       try {
         return copy.apply(origin, index, command);
@@ -58,13 +52,17 @@ final class Recording {
     this.first = first;
   }
 
-  void add(Origin origin, long index, Value command, Value result, boolean hasFailure) {
+  void add(Origin origin, long index, Value command, Value result) {
     if (last == null) {
-      steps.add(new Step(origin, index, command, result, hasFailure));
+      steps.add(new Step(origin, index, command, result));
       bytes += 256 + command.length() + result.length();
-      if (bytes > BYTES_MAX) {
-        end();
-      }
+    }
+  }
+
+  /** Called between two steps. */
+  void endIfFull() {
+    if (bytes > BYTES_MAX) {
+      end();
     }
   }
 
@@ -85,16 +83,9 @@ final class Recording {
         ". A command must not use a clock, a random number or a static field; Command.InContext has"
             + " the time, random numbers and ids";
     ServiceMachine replayed = copy(machine.core.program);
-    CommandRunner commands = replayed.core.commands;
-    long comparedBytes = 0;
     for (Step step : steps) {
-      commands.checksFailures = step.hasFailure && comparedBytes < COMPARED_BYTES_MAX;
-      comparedBytes += commands.checksFailures ? end().length() : 0;
       if (!step.repeatsOn(replayed)) {
         return name(step) + " has another outcome in a replay" + cure;
-      } else if (commands.halfApplied != null) {
-        return commands.halfApplied
-            + ". Its timers and events are undone, but that change stays. Check all conditions before the first change, or use Service.withUndo";
       }
     }
     if (!replayed.snapshot().equals(end())) {

@@ -52,11 +52,18 @@ public final class Rehearsal {
       this.machine = machine;
     }
 
-    void applied(Origin origin, long index, Value command, Value result, boolean hasFailure) {
+    void applied(Origin origin, long index, Value command, Value result) {
       if (machine != null) {
-        recordings.getLast().add(origin, index, command, result, hasFailure);
+        recordings.getLast().add(origin, index, command, result);
       }
       publish(core.frame);
+    }
+
+    /** Called before the machine applies a command. */
+    void applies() {
+      if (!recordings.isEmpty()) {
+        recordings.getLast().endIfFull();
+      }
     }
 
     /** Called before the machine takes this snapshot. */

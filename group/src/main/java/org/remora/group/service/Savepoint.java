@@ -6,8 +6,9 @@ import org.remora.group.codec.Schema;
 import org.remora.memory.Value;
 
 /**
- * Undoes a failed command on the heap, by restoring the state's encoding from before it. All
- * replicas get the same outcome, because they have the same encodings.
+ * Tests whether a command has left a state that can be saved. For the stored entries of a service
+ * with {@code withUndo} from before the feature {@code undo}, it also undoes each failed command by
+ * the state's encoding from before it.
  */
 final class Savepoint {
   private final ServiceCore core;
@@ -50,8 +51,21 @@ final class Savepoint {
 
   /** Throws if the running command has left a state that cannot be saved. */
   void check() {
+    check(this::encode);
+  }
+
+  /** As {@link #check()}, unless the state has more bytes or many elements. */
+  void checkIfAtMost(int bytesMax) {
+    Schema schema = core.agreed.schema();
+    check(() -> {
+      Value state = schema.encodeSmallState(holder.get(), bytesMax, Snapshots.SMALL_ITEMS);
+      return state == null ? Value.EMPTY : schema.tested(state);
+    });
+  }
+
+  private static void check(Supplier<Value> test) {
     try {
-      var _ = encode();
+      var _ = test.get();
     } catch (IllegalArgumentException lossy) {
       throw new IllegalStateException(
           "the command is undone, because the state could not be saved: " + lossy.getMessage(),

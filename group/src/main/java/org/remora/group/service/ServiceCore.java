@@ -80,10 +80,11 @@ public final class ServiceCore {
 
   /** A service in its initial state. */
   public ServiceCore(Program program, Function<ServiceCore, ApplicationState> state) {
-    // In a plain service the field may be a harmless cache, so its member only warns.
-    if (program.needsAgreement() && program.lostField().isPresent()) {
-      throw new IllegalArgumentException(program.lostField().orElseThrow());
-    }
+    program
+        .lostField()
+        .ifPresent(why -> {
+          throw new IllegalArgumentException(why);
+        });
     this.program = program;
     agreed = Agreed.of(program, frame, Voters.TRUSTED);
     this.state = state.apply(this);
@@ -143,6 +144,7 @@ public final class ServiceCore {
   void clearVotes(Object in) {
     if (program.decisionsIn(in) instanceof Electorate table) {
       table.clearVotes();
+      state.forgetCommands();
     }
   }
 
@@ -183,7 +185,6 @@ public final class ServiceCore {
     Value result = Value.BOTTOM;
     hasWorked = false;
     long lastEvent = frame.events.last;
-    long failures = commands.failures;
     try {
       if (Control.is(command) && frame.rules.takesControl(program)) {
         result = frame.rules.encode(() -> control(origin, index, command));
@@ -200,7 +201,7 @@ public final class ServiceCore {
         onEvent.run();
       }
       if (watcher != null) {
-        watcher.applied(origin, index, command, result, commands.failures != failures);
+        watcher.applied(origin, index, command, result);
       }
     }
   }
@@ -212,6 +213,13 @@ public final class ServiceCore {
       frame.rules = frame.rules.withLimits();
       return true;
     }
+    if (command.equals(Control.UNDO_ON) && origin.equals(Control.LOG)) {
+      // The state is measured in another way from now on.
+      frame.size.dueAfter =
+          frame.rules.undo() || frame.size.bytes == 0 ? frame.size.dueAfter : index;
+      frame.rules = frame.rules.withUndo();
+      return true;
+    }
     if (frame.rules.limitsState() && limit.apply(origin, command)) {
       frame.limitVotes = limit.prepend(Value.EMPTY);
       return true;
@@ -221,7 +229,7 @@ public final class ServiceCore {
 
   private boolean switchesRulesOn(Origin origin, long index, Value command) {
     boolean does = command.equals(Control.RULES_ON) && origin.equals(Control.LOG);
-    if (does && frame.rules != frame.rules.withServiceRules()) {
+    if (does && !frame.rules.serviceRules()) {
       frame.rules = frame.rules.withServiceRules();
       agreed = Agreed.of(program, frame, voters);
       // The next program may throw other exceptions, so it must not compute older checkpoints.
@@ -378,7 +386,7 @@ public final class ServiceCore {
     boolean isSame =
         next.version == frame.version
             && next.shape.equals(frame.shape)
-            && next.rules == frame.rules
+            && next.rules.equals(frame.rules)
             && next.founded == frame.founded;
     return isSame ? checkTimers(next, agreed) : readable(next, voters);
   }

@@ -133,7 +133,6 @@ public final class ServiceDriver implements AutoCloseable {
    * @param backup the group must begin with it, or this replica stops; null for none
    */
   public void start(@Nullable ServiceBackup backup) throws IOException {
-    core.program.lostField().ifPresent(LOG::warn);
     if (backup != null) {
       firstRestore = voter().offer(backup).whenComplete((none, thrown) -> failUnless(thrown));
     }
@@ -393,7 +392,7 @@ public final class ServiceDriver implements AutoCloseable {
 
   /** Until then the member sends nothing and takes no request, so only stored entries precede. */
   private boolean awaitsFeatures() {
-    return core.frame.rules != StoredRules.CURRENT
+    return !core.frame.rules.equals(StoredRules.CURRENT)
         && log.feature(ReleaseExchange.class).map(ReleaseExchange::isSwitching).orElse(true);
   }
 

@@ -47,6 +47,7 @@ public final class ServiceMachine implements CoreMachine, PausingMachine {
   /** Frees the state after the end of its log. The machine cannot be used again. */
   public void discard() {
     state.holder.discard();
+    state.forgetCommands();
   }
 
   @Override
@@ -62,6 +63,9 @@ public final class ServiceMachine implements CoreMachine, PausingMachine {
 
   @Override
   public Value apply(Origin origin, long index, Value command) {
+    if (core.watcher != null) {
+      core.watcher.applies();
+    }
     state.beginCommand(index);
     try {
       return core.apply(origin, index, command);

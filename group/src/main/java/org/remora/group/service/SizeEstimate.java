@@ -8,7 +8,8 @@ import org.remora.memory.ValueWriter;
  * measure after the same entries. Those with other constants would differ.
  *
  * <p>A measurement encodes the whole state. It is due when the commands since the last one may have
- * taken the state an eighth past its limit, or have cost many times as much as it will.
+ * taken the state half of the way to an eighth past its limit, or have cost many times as much as
+ * it will.
  */
 final class SizeEstimate {
   /** The fixed cost of a command, as a number of bytes. */
@@ -33,13 +34,21 @@ final class SizeEstimate {
     work += WORK_PER_COMMAND + commandBytes;
   }
 
-  boolean isDue(long limit) {
-    long room = Math.max(0, limit - bytes) / 2 + limit / 16; // halved, or no limit would overflow
-    return work >= Math.max(WORK_MIN, WORK_PER_BYTE * bytes) || work / 2 > room / growth;
+  boolean isDue(long limit, StoredRules rules) {
+    if (work >= Math.max(WORK_MIN, WORK_PER_BYTE * bytes)) {
+      return true;
+    } else if (!rules.undoes()) {
+      return work / 2 > (Math.max(0, limit - bytes) / 2 + limit / 16) / growth;
+    }
+    // Half of the way to an eighth past the limit, so commands may grow the state twice as fast as
+    // those before. A state that is further past it must not be measured after each command.
+    return work > Math.max((limit - bytes) / 2 + limit / 16, limit / 64) / growth;
   }
 
-  void measured(long now) {
-    growth = work == 0 ? growth : Math.max(1, (now - bytes) / work);
+  void measured(long now, StoredRules rules) {
+    if (work > 0) {
+      growth = Math.max(1, rules.undoes() ? Math.ceilDiv(now - bytes, work) : (now - bytes) / work);
+    }
     bytes = now;
     work = 0;
     dueAfter = 0;

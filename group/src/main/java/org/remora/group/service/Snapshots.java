@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -38,11 +39,12 @@ import org.remora.memory.platform.Platform;
  */
 final class Snapshots {
   /** The limits of a small state. Its encoding takes a few milliseconds. */
-  private static final int SMALL_BYTES = 1 << 20;
+  static final int SMALL_BYTES = 1 << 20;
 
-  private static final int SMALL_ITEMS = 1 << 15;
+  static final int SMALL_ITEMS = 1 << 15;
 
   final CollectedBytes collected;
+  final RedoLog redoLog;
 
   private final ServiceCore core;
   private final StateHolder holder;
@@ -71,9 +73,10 @@ final class Snapshots {
     this.core = core;
     this.holder = holder;
     // A test takes snapshots after the store has closed its files.
-    collected =
-        new CollectedBytes(
-            () -> core.watcher == null ? holder.newSpool() : new Spool(Archive.Staging::inMemory));
+    Supplier<Spool> spools =
+        () -> core.watcher == null ? holder.newSpool() : new Spool(Archive.Staging::inMemory);
+    collected = new CollectedBytes(spools);
+    redoLog = new RedoLog(spools);
     bytes = core.program.schema().initial().length();
   }
 
@@ -138,9 +141,22 @@ final class Snapshots {
     if (core.frame.partial) {
       return List.of(Frame.join(prefix, state)).iterator();
     }
+    Consumer<RedoLog.Base> adoption = beginBase();
     return Stream.of(state)
-        .map(all -> Frame.join(prefix, noting(() -> tested(schema, all))))
+        .map(all -> {
+          adoption.accept(RedoLog.Base.of(noting(() -> tested(schema, all))));
+          return Frame.join(prefix, all);
+        })
         .iterator();
+  }
+
+  /** Returns the taker of the present state's encoding, once that is tested. */
+  private Consumer<RedoLog.Base> beginBase() {
+    if (!core.frame.rules.undoes() || core.frame.partial) {
+      return unused -> unused.free().run();
+    }
+    RedoLog.Commands ticket = redoLog.beginSnapshot();
+    return base -> redoLog.adopt(ticket, base);
   }
 
   private static Value tested(Schema schema, Value state) {
@@ -158,7 +174,9 @@ final class Snapshots {
     private final Iterator<Value> parts = spool.parts();
     private final Value prefix = core.frame.prefix();
     private final boolean isPartial = core.frame.partial;
+    private final Consumer<RedoLog.Base> adoption = beginBase();
     private volatile boolean isWritten;
+    private volatile boolean isTaken;
     private volatile @Nullable Throwable failure;
 
     Streamed() {
@@ -181,13 +199,13 @@ final class Snapshots {
                     : thrown;
           });
       if (!platform.isSimulated()) { // A simulation must not depend on the garbage collector.
-        Abandoned.CLEANER.register(this, spool::clear);
+        Abandoned.CLEANER.register(this, spool::clearUnlessHeld);
       }
     }
 
     @Override
     public boolean hasNext() {
-      return !isWritten || parts.hasNext();
+      return !isTaken && (!isWritten || parts.hasNext());
     }
 
     @Override
@@ -212,12 +230,14 @@ final class Snapshots {
       Value part = parts.next();
       // The log drops the commands before a complete snapshot, so the test precedes the last part.
       if (!parts.hasNext()) {
+        isTaken = true;
         try {
           if (!isPartial) {
             noting(() -> schema.test(() -> spool.openAfter(prefix)));
+            adoption.accept(spool.asBase(prefix));
           }
         } finally {
-          spool.clear();
+          spool.clearUnlessHeld();
         }
       }
       return part;
@@ -265,11 +285,15 @@ final class Snapshots {
     bytes = head.length();
     trouble = "";
     if (next.partial) {
-      holder.load(() -> beginToCollect(Parts.prepend(List.of(first), parts)));
+      holder.load(() -> {
+        redoLog.restart(null);
+        return beginToCollect(Parts.prepend(List.of(first), parts));
+      });
     } else if (small == null) {
-      holder.load(() -> load(first, parts, then, isEarlier));
+      holder.load(() -> load(first, parts, then, isEarlier, next.rules.undoes()));
     } else {
       holder.set(small);
+      redoLog.restart(next.rules.undoes() ? RedoLog.Base.of(first) : null);
       collected.clear();
     }
     core.restored(next, then, head);
@@ -309,8 +333,10 @@ final class Snapshots {
   }
 
   /** The log gives its parts once. The spool repeats them for the passes that a cycle needs. */
-  private Object load(Value first, Iterator<Value> rest, Agreed then, boolean isEarlier) {
+  private Object load(
+      Value first, Iterator<Value> rest, Agreed then, boolean isEarlier, boolean isBase) {
     collected.clear();
+    redoLog.restart(null);
     Spool spool = holder.newSpool();
     try {
       Supplier<InputStream> source = () -> new PartsInput(first, spool.parts(rest));
@@ -332,9 +358,27 @@ final class Snapshots {
           throw changes("the state");
         }
       }
+      if (isBase) {
+        keepAsBase(first, spool);
+      }
       return restored;
     } finally {
       spool.clear();
+    }
+  }
+
+  /** The log frees its own parts after the restore, so the base is a copy. */
+  private void keepAsBase(Value first, Spool rest) {
+    Spool copy = holder.newSpool();
+    boolean isKept = copy.append(first);
+    for (Iterator<Value> parts = rest.parts(); isKept && parts.hasNext(); ) {
+      isKept = copy.append(parts.next());
+    }
+    if (isKept) {
+      redoLog.restart(copy.asBase(Value.EMPTY));
+    } else {
+      copy.clear();
+      redoLog.loseBase();
     }
   }
 

@@ -1,14 +1,19 @@
 package org.remora.group.service;
 
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -32,8 +37,10 @@ final class Spool {
   /** Reads the parts of a source that stores them itself; otherwise null. */
   private @Nullable IntFunction<Value> inSource;
 
+  private final List<Integer> checksums = new ArrayList<>();
   private int count;
   private long bytes;
+  private volatile boolean isHeld;
 
   /** Whether the disk has refused the bytes. */
   boolean isFull;
@@ -92,6 +99,7 @@ final class Spool {
     if (inSource == null) {
       room = count == 0 ? rooms.get() : room;
       room.add(part);
+      checksums.add(checksum(part));
     }
     count++;
     bytes += part.length();
@@ -118,13 +126,28 @@ final class Spool {
 
   private Value part(int number, Iterator<Value> source) {
     if (number < count) {
-      return inSource == null ? room.part(number) : inSource.apply(number);
+      return inSource == null ? stored(number) : inSource.apply(number);
     } else if (!source.hasNext()) {
       throw new NoSuchElementException();
     }
     Value part = source.next();
     add(part);
     return part;
+  }
+
+  /** A file may be read long after it was written, and a damaged one must not give a state. */
+  private Value stored(int number) {
+    Value part = room.part(number);
+    if (checksum(part) != checksums.get(number)) {
+      throw new UncheckedIOException(new IOException("a temporary file of the store is damaged"));
+    }
+    return part;
+  }
+
+  static int checksum(Value bytes) {
+    CRC32C sum = new CRC32C();
+    bytes.addTo(sum);
+    return (int) sum.getValue();
   }
 
   /** The bytes after the head of {@link #rewrite}. */
@@ -136,9 +159,23 @@ final class Spool {
     return new PartsInput(Value.EMPTY, parts);
   }
 
+  /** The bytes after a head, which now stay until the base is freed. */
+  RedoLog.Base asBase(Value head) {
+    isHeld = true;
+    room.hold();
+    return new RedoLog.Base(() -> openAfter(head), bytes - head.length(), this::clear);
+  }
+
+  void clearUnlessHeld() {
+    if (!isHeld) {
+      clear();
+    }
+  }
+
   /** Frees the file. */
   void clear() {
     room.close();
+    checksums.clear();
     count = 0;
     bytes = 0;
   }

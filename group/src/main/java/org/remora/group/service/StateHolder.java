@@ -36,6 +36,15 @@ final class StateHolder {
     return new Spool(archive::stage);
   }
 
+  boolean hasStore() {
+    return !archive.equals(Archive.NONE);
+  }
+
+  /** Runs a job that does not use the state. */
+  void offload(Runnable job) {
+    archive.offload(job);
+  }
+
   boolean isLent() {
     return !jobs.isEmpty();
   }

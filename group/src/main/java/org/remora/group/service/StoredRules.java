@@ -17,31 +17,14 @@ import org.remora.memory.release.Release;
  * machines. So a replay must give the same results and the same bytes of a snapshot as the first
  * run. Never change an answer.
  */
-enum StoredRules {
-  NONE(false, false),
-  LIMITS_ONLY(true, false),
-  SERVICE_RULES_ONLY(false, true),
-  CURRENT(true, true);
-
-  private final boolean limits;
-  private final boolean serviceRules;
-
-  StoredRules(boolean limits, boolean serviceRules) {
-    this.limits = limits;
-    this.serviceRules = serviceRules;
-  }
-
-  static StoredRules of(boolean limits, boolean serviceRules) {
-    if (limits) {
-      return serviceRules ? CURRENT : LIMITS_ONLY;
-    }
-    return serviceRules ? SERVICE_RULES_ONLY : NONE;
-  }
+record StoredRules(boolean limits, boolean serviceRules, boolean undo) {
+  static final StoredRules NONE = new StoredRules(false, false, false);
+  static final StoredRules CURRENT = new StoredRules(true, true, true);
 
   // ---- The feature 'limits'.
 
   StoredRules withLimits() {
-    return of(true, serviceRules);
+    return new StoredRules(true, serviceRules, undo);
   }
 
   /**
@@ -65,7 +48,7 @@ enum StoredRules {
   // ---- The feature 'service-rules'.
 
   StoredRules withServiceRules() {
-    return of(limits, true);
+    return new StoredRules(limits, true, undo);
   }
 
   /** Runs a step that encodes results, events or timers. Without the feature, views are sorted. */
@@ -106,5 +89,19 @@ enum StoredRules {
   /** Whether the replicas report the {@link SwitchOutcome} of a migration. */
   boolean reportsOutcomes() {
     return serviceRules;
+  }
+
+  // ---- The feature 'undo'.
+
+  StoredRules withUndo() {
+    return new StoredRules(limits, serviceRules, true);
+  }
+
+  /**
+   * Whether every failed command is undone, a full state tries commands, and a measurement counts
+   * objects. A replay for an undo encodes results in one way, so this waits for the other features.
+   */
+  boolean undoes() {
+    return undo && limits && serviceRules;
   }
 }

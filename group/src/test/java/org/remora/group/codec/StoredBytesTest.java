@@ -525,7 +525,6 @@ class StoredBytesTest {
                 List.of(),
                 List.of(),
                 null,
-                List.of(),
                 0,
                 false));
     // {b: no bytes, s: "", z: true}

@@ -1,9 +1,14 @@
 package org.remora.log.internal;
 
+import java.util.regex.Pattern;
+
 /** Classifies and describes what a state machine has thrown. */
 public final class Thrown {
   /** The answer to a failed command is kept like any other, so its length has a bound. */
   private static final int TEXT_MAX = 200;
+
+  private static final Pattern TOO_LONG =
+      Pattern.compile("Requested array size exceeds|Required (array )?(length|size)");
 
   private Thrown() {}
 
@@ -14,7 +19,15 @@ public final class Thrown {
    */
   public static boolean isOfThisJvm(Throwable thrown) {
     return thrown instanceof LinkageError
-        || (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError));
+        || (thrown instanceof VirtualMachineError
+            && !(thrown instanceof StackOverflowError)
+            && !isBeyondEveryHeap(thrown));
+  }
+
+  /** Whether a command has asked for an array or a text that is longer than the JVM allows. */
+  private static boolean isBeyondEveryHeap(Throwable thrown) {
+    return thrown.getClass() == OutOfMemoryError.class
+        && TOO_LONG.matcher(String.valueOf(thrown.getMessage())).lookingAt();
   }
 
   /** The class and message, cut to a bounded length. */

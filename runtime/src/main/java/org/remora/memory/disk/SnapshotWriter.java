@@ -58,7 +58,7 @@ final class SnapshotWriter {
     void freeDraft() {
       StagedQueue room = draft.get();
       if (room != null) {
-        room.close();
+        room.closeUnlessHeld();
       }
     }
   }

@@ -41,6 +41,7 @@ final class StagedQueue implements Archive.Staging {
   private long bytes;
   private int written;
   private boolean hasJob;
+  private boolean isHeld;
 
   StagedQueue(Supplier<StagedFile> creator, Jobs jobs, DiskWatch.Lane disk) {
     this.creator = creator;
@@ -188,6 +189,17 @@ final class StagedQueue implements Archive.Staging {
   private void requireOpen() {
     if (closed) {
       throw StagedFile.unreadable(new IOException("the file is closed"));
+    }
+  }
+
+  @Override
+  public synchronized void hold() {
+    isHeld = true;
+  }
+
+  synchronized void closeUnlessHeld() {
+    if (!isHeld) {
+      close();
     }
   }
 

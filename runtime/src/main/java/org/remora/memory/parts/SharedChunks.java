@@ -38,7 +38,7 @@ public final class SharedChunks implements Archive.Staging {
     if (encoding != null && encoding.shared > 0) {
       return rooms.get();
     } else if (encoding != null) {
-      encoding.room.close();
+      encoding.release();
     }
     encoding = new Encoding();
     return encoding;
@@ -80,7 +80,7 @@ public final class SharedChunks implements Archive.Staging {
   public synchronized void close() {
     copies.close();
     if (encoding != null) {
-      encoding.room.close();
+      encoding.release();
     }
   }
 
@@ -94,6 +94,11 @@ public final class SharedChunks implements Archive.Staging {
     private int count;
     private long bytes;
     private long shared;
+
+    /** The file is freed when neither the machine nor the chunks need it. */
+    private boolean isHeld;
+
+    private boolean isReleased;
 
     /** The part that was read last. It often holds the next chunk too. */
     private Map.Entry<Integer, Value> last = Map.entry(-1, Value.EMPTY);
@@ -139,8 +144,28 @@ public final class SharedChunks implements Archive.Staging {
       return SharedChunks.this.parts();
     }
 
-    /** The file stays for the chunks. */
     @Override
-    public void close() {}
+    public void hold() {
+      synchronized (SharedChunks.this) {
+        isHeld = true;
+      }
+    }
+
+    @Override
+    public void close() {
+      synchronized (SharedChunks.this) {
+        isHeld = false;
+        if (isReleased) {
+          room.close();
+        }
+      }
+    }
+
+    void release() {
+      isReleased = true;
+      if (!isHeld) {
+        room.close();
+      }
+    }
   }
 }

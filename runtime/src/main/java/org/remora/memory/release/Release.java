@@ -43,10 +43,16 @@ public record Release(String version, List<String> features) {
   public static final String SERVICE_RULES = "service-rules";
 
   /**
+   * The feature that undoes the failed commands of typed services, keeps the order of their hash
+   * tables and measures their objects. It also bounds the results of each session of the crash log.
+   */
+  public static final String UNDO = "undo";
+
+  /**
    * The features that every running replica supports. A log switches them on before its next
    * command, without asking for that support. Stored entries may precede them.
    */
-  public static final List<String> BASE = List.of(LIMITS, SERVICE_RULES);
+  public static final List<String> BASE = List.of(LIMITS, SERVICE_RULES, UNDO);
 
   /** This release. A name stays in its list for ever, because logs have recorded it. */
   public static final Release CURRENT = new Release(readVersion(), BASE);

@@ -26,7 +26,6 @@ final class Shelf implements Database {
   static final Service<Shelf> ON_HEAP =
       Service.of(Shelf::new, REQUESTS)
           .withEvents(Removed.class)
-          .allowWhenFull(Remove.class)
           .withDecisions(shelf -> shelf.decisions)
           .afterRestore(shelf -> {});
 

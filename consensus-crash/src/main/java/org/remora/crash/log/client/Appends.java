@@ -4,9 +4,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
@@ -112,7 +114,7 @@ public final class Appends {
       return;
     }
     if (waitingForRoom.isEmpty() && ownSession().hasRoom()) {
-      append(ownSession(), Command.Kind.APPLY, payload, result);
+      append(ownSession(), Command.Kind.NEXT, payload, result);
       return;
     }
     if (waitingForRoom.size() >= settings.queueCommands()) {
@@ -155,7 +157,7 @@ public final class Appends {
   private void admit() {
     while (!core.isClosed() && !waitingForRoom.isEmpty() && ownSession().hasRoom()) {
       waitingForRoom.sendFirst(
-          (payload, result) -> append(ownSession(), Command.Kind.APPLY, payload, result));
+          (payload, result) -> append(ownSession(), Command.Kind.NEXT, payload, result));
     }
   }
 
@@ -165,7 +167,7 @@ public final class Appends {
     if (session == null) {
       result.completeExceptionally(new SessionEndedException());
     } else if (!owner.refuses(result)) {
-      append(session, Command.Kind.APPLY, payload, result);
+      append(session, Command.Kind.NEXT, payload, result);
     }
   }
 
@@ -206,64 +208,46 @@ public final class Appends {
       return false;
     }
     LocalSession local = byId.computeIfAbsent(session.id, i -> new LocalSession(settings, 0, i));
-    local.keepsOrder = true;
+    local.isConfirmedByClient = true;
     for (int i = 0; i < payloads.size(); i++) {
-      var _ = results.get(i).whenComplete((result, thrown) -> continueSoon(local));
-      append(session.id, first + i, first, payloads.get(i), results.get(i));
+      var _ =
+          add(
+              Command.Kind.NEXT_IF_ROOM,
+              session.id,
+              first + i,
+              first,
+              payloads.get(i),
+              results.get(i));
     }
-    pushInOrder(local, 0);
+    pushAll(local, 0);
     return true;
   }
 
-  /** Not at once, because an entry may be half applied. */
-  private void continueSoon(LocalSession session) {
-    if (!session.continuesSoon && !core.isClosed()) {
-      session.continuesSoon = true;
-      core.process()
-          .execute(() -> {
-            session.continuesSoon = false;
-            pushInOrder(session, 0);
-          });
-    }
-  }
-
-  /**
-   * Sends the first pending commands of a session that keeps their order. Each goes out only when
-   * its predecessor is applied, or in the same entry as that. Consecutive entries would not do: a
-   * new leader can replace an entry by a no-op, and adopt the next one. Only the leader can fill an
-   * entry, so a follower sends one command at a time.
-   *
-   * @param lost as for {@link #pushAll}; 0 to send only a command that no leader has got
-   */
-  private void pushInOrder(LocalSession session, long lost) {
-    if (session.count() == 0 || core.isDisputed() || core.isClosed()) {
-      return;
-    }
-    List<LocalSession.Pending> waiting = session.waiting();
-    LocalSession.Pending first = waiting.get(0);
-    LeaderTerm current = owner.term();
-    if (current == null) {
-      if (first.marker <= lost) {
-        first.marker = owner.nextMarker();
-        forward(List.of(session.command(first)));
-      }
-    } else if (current.isLeading() && first.queuedIn != current.proposal) {
-      int queued = current.queue.addTogether(waiting.stream().map(session::command).toList());
-      waiting.subList(0, queued).forEach(each -> each.queuedIn = current.proposal);
-      current.fillSoon();
-    }
-  }
-
-  /** Appends a command of a session that may have been opened elsewhere. */
+  /** Appends a command of a session that may have been opened elsewhere, in any order. */
   public void append(
       long id, long sequence, long answeredBelow, Value payload, CompletableFuture<Value> result) {
+    LocalSession.Pending added =
+        add(Command.Kind.APPLY, id, sequence, answeredBelow, payload, result);
+    if (added != null) {
+      push(Objects.requireNonNull(byId.get(id)), added);
+    }
+  }
+
+  /** Takes a command that a client has numbered; null if it need not be sent. */
+  private LocalSession.@Nullable Pending add(
+      Command.Kind kind,
+      long id,
+      long sequence,
+      long answeredBelow,
+      Value payload,
+      CompletableFuture<Value> result) {
     if (owner.refuses(result)) {
-      return;
+      return null;
     }
     Sessions.Session session = owner.sessions().peek(id);
     if (session != null && session.isDone(sequence) && !core.isDisputed()) {
       session.answer(sequence, result);
-      return;
+      return null;
     }
     LocalSession local = byId.computeIfAbsent(id, i -> new LocalSession(settings, 0, i));
     if (session != null) {
@@ -272,10 +256,9 @@ public final class Appends {
     LocalSession.Pending underWay = local.underWay(sequence);
     if (underWay != null) {
       underWay.addAgain(result);
-      return;
+      return null;
     }
-    LocalSession.Pending added =
-        local.add(sequence, answeredBelow, Command.Kind.APPLY, payload, result);
+    LocalSession.Pending added = local.add(sequence, answeredBelow, kind, payload, result);
     if (added == null) {
       if (session == null && local.count() == 0) {
         byId.remove(id); // the session may not exist, and then nothing else would remove it
@@ -287,10 +270,10 @@ public final class Appends {
               + " was already answered, or is too far ahead of the session's oldest unanswered"
               + " command");
     } else {
-      push(local, added);
       owner.busy();
       owner.resendLater();
     }
+    return added;
   }
 
   // ---- Sending.
@@ -306,7 +289,7 @@ public final class Appends {
   }
 
   private void push(LocalSession session, LocalSession.Pending pending) {
-    if (core.isDisputed() || session.keepsOrder) {
+    if (core.isDisputed()) {
       return;
     }
     LeaderTerm current = owner.term();
@@ -346,37 +329,35 @@ public final class Appends {
    */
   void pushAll(long lost) {
     byNumber.values().forEach(this::pushOpening);
-    for (LocalSession session : byId.values()) {
-      if (session.count() == 0 || core.isDisputed()) {
-        continue;
-      }
-      if (session.keepsOrder) {
-        pushInOrder(session, lost);
-        continue;
-      }
-      List<LocalSession.Pending> waiting = session.waiting();
-      if (owner.term() != null) {
-        waiting.forEach(each -> push(session, each));
-        continue;
-      }
-      List<Command> commands = new ArrayList<>();
-      int bytes = 0;
-      for (LocalSession.Pending each : waiting) {
-        if (each.marker > lost) {
-          continue;
-        }
-        each.marker = owner.nextMarker();
-        Command command = session.command(each);
-        if (bytes + command.bytes() > core.settings().entryBytes()) {
-          forward(commands);
-          commands.clear();
-          bytes = 0;
-        }
-        commands.add(command);
-        bytes += command.bytes();
-      }
-      forward(commands);
+    byId.values().forEach(session -> pushAll(session, lost));
+  }
+
+  private void pushAll(LocalSession session, long lost) {
+    if (session.count() == 0 || core.isDisputed()) {
+      return;
     }
+    List<LocalSession.Pending> waiting = session.waiting();
+    if (owner.term() != null) {
+      waiting.forEach(each -> push(session, each));
+      return;
+    }
+    List<Command> commands = new ArrayList<>();
+    int bytes = 0;
+    for (LocalSession.Pending each : waiting) {
+      if (each.marker > lost) {
+        continue;
+      }
+      each.marker = owner.nextMarker();
+      Command command = session.command(each);
+      if (bytes + command.bytes() > core.settings().entryBytes()) {
+        forward(commands);
+        commands.clear();
+        bytes = 0;
+      }
+      commands.add(command);
+      bytes += command.bytes();
+    }
+    forward(commands);
   }
 
   /** Whether any command, or the opening of a session, is not answered yet. */
@@ -421,6 +402,19 @@ public final class Appends {
       ended(local); // the session may have ended long ago, and nothing else reports that
     } else if (local != null) {
       local.answered(command.sequence(), null);
+    }
+  }
+
+  /** A decided command was not applied yet, and must be sent again. */
+  public void skipped(Command command, boolean lacksRoom) {
+    LocalSession local = byId.get(command.session());
+    if (local != null && lacksRoom) {
+      local.giveBack(
+          command,
+          new OverloadedException(
+              "command not applied: its client must first take earlier results"));
+    } else if (local != null && local.overtook(command.sequence())) {
+      pushAll(local, 0);
     }
   }
 

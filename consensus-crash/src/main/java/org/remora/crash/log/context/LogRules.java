@@ -169,6 +169,14 @@ public class LogRules {
   }
 
   /**
+   * Whether a command is skipped while an earlier one of its session is missing. After a change of
+   * the leader, an older write could otherwise replace a newer one.
+   */
+  public boolean keepsOrder() {
+    return true;
+  }
+
+  /**
    * Whether a command that failed is skipped, too, when it is sent again. Its sender was told that
    * it has no effect; on a later state it could have one.
    */

@@ -38,7 +38,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
 
   /** The kinds of commands. */
   public enum Kind {
-    /** Applies the payload to the state machine. */
+    /** Applies the payload to the state machine, in any order with the others of its session. */
     APPLY(1),
     /** Opens a session. */
     OPEN(2),
@@ -60,7 +60,17 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
      * Switches on the feature that the payload names; without a session, and alone in its entry.
      * See {@code FeatureProposer}.
      */
-    FEATURE(7);
+    FEATURE(7),
+    /**
+     * As {@link #APPLY}, but only after all earlier commands of its session. Otherwise it is
+     * skipped, and its sender repeats it.
+     */
+    NEXT(8),
+    /**
+     * As {@link #NEXT}, but also skipped while the session has many results that its client has not
+     * confirmed.
+     */
+    NEXT_IF_ROOM(9);
 
     /** The kinds are declared in the order of their codes, from 1. */
     private static final Kind[] ALL = values();
@@ -69,6 +79,16 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
 
     Kind(int code) {
       this.code = code;
+    }
+
+    /** Whether the payload is for the state machine. */
+    public boolean applies() {
+      return this == APPLY || keepsOrder();
+    }
+
+    /** Whether the earlier commands of its session come first. */
+    public boolean keepsOrder() {
+      return this == NEXT || this == NEXT_IF_ROOM;
     }
 
     static Kind of(int code) {
@@ -142,7 +162,7 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
    * decided or applied.
    */
   public boolean isAlone() {
-    return kind != Kind.APPLY && kind != Kind.OPEN;
+    return !kind.applies() && kind != Kind.OPEN;
   }
 
   /**

@@ -2,6 +2,7 @@ package org.remora.crash.log.internal;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.log.Log;
@@ -37,8 +38,8 @@ public interface ClientSessions {
 
   /**
    * Appends the next commands of a client, which are applied once and in this order. The client may
-   * send them to other replicas, too. The leader needs one round for as many as fit into an entry;
-   * another replica needs a round for each.
+   * send them to other replicas, too. While a mebibyte of results is unconfirmed, further commands
+   * are not applied and fail with an {@link OverloadedException}. The client then sends them again.
    *
    * @param first the number of the first command in the session, from 1. The client must have the
    *     results of all earlier ones

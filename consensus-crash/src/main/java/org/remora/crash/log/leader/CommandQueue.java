@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
 
@@ -17,11 +16,6 @@ public final class CommandQueue {
 
   /** The numbers of the sessions that queued or proposed commands of this term will open. */
   private final Set<Long> openings = new TreeSet<>();
-
-  /** The queued commands that must stay together, in the order of the queue. */
-  private final ArrayDeque<Run> runs = new ArrayDeque<>();
-
-  private record Run(Command first, int bytes) {}
 
   /** The encoded size of the queued commands. */
   private long queuedBytes;
@@ -43,40 +37,6 @@ public final class CommandQueue {
     queuedBytes += command.bytes();
     notifier.queued(from);
     return true;
-  }
-
-  /**
-   * Adds the first commands of a list, as many as the queue and one entry have room for, and
-   * returns their number. They get into the same entry, in this order.
-   */
-  public int addTogether(List<Command> commands) {
-    int count = 0;
-    int bytes = 0;
-    for (Command command : commands) {
-      if ((count > 0 && bytes + command.bytes() > core.settings().entryBytes())
-          || !add(command, core.process().self())) {
-        break;
-      }
-      count++;
-      bytes += command.bytes();
-    }
-    if (count > 1) {
-      runs.add(new Run(commands.get(0), bytes));
-    }
-    return count;
-  }
-
-  /** The run that this command begins; null if there is none. */
-  @SuppressWarnings("ReferenceEquality") // The queue may also hold an equal command.
-  private @Nullable Run runOf(Command command) {
-    Run next = runs.peekFirst();
-    return next != null && next.first == command ? next : null;
-  }
-
-  /** The room that a command needs in an entry. */
-  private int roomFor(Command command) {
-    Run run = runOf(command);
-    return run == null ? command.bytes() : run.bytes;
   }
 
   /** Puts a command of the leader itself before all others, even if the queue is full. */
@@ -113,9 +73,6 @@ public final class CommandQueue {
 
   Command removeFirst() {
     Command first = queue.removeFirst();
-    if (runOf(first) != null) {
-      runs.removeFirst();
-    }
     queuedBytes -= first.bytes();
     notifier.left();
     return first;
@@ -132,7 +89,7 @@ public final class CommandQueue {
     }
     List<Command> commands = new ArrayList<>();
     commands.add(first);
-    while (second != null && bytes + roomFor(second) <= most && !second.isAlone()) {
+    while (second != null && bytes + second.bytes() <= most && !second.isAlone()) {
       commands.add(removeFirst());
       bytes += second.bytes();
       second = queue.peekFirst();

@@ -30,11 +30,11 @@ public final class LocalSession {
   /** The term in which its opening was put into the leader's queue; 0 for none. */
   public long queuedIn;
 
-  /** Whether its commands must be applied in the order of their numbers. */
-  public boolean keepsOrder;
+  /** Whether only its client confirms results, because that may ask another replica for them. */
+  public boolean isConfirmedByClient;
 
-  /** Whether the next commands of such a session are about to be sent. */
-  public boolean continuesSoon;
+  /** The first pending command when all were last sent again because one was skipped. */
+  private long repeatedFrom;
 
   /** The pending commands, by number modulo the length, which is a power of 2. */
   private @Nullable Pending[] pending = new Pending[8];
@@ -187,16 +187,53 @@ public final class LocalSession {
     }
   }
 
-  /**
-   * Lets the replicas drop the results that were answered here. Only the client of an ordered
-   * session may do that for its own.
-   */
+  /** Lets the replicas drop the results that were answered here. */
   private void confirmBelow(long sequence) {
     while (openedAs != 0
-        && !keepsOrder
+        && !isConfirmedByClient
         && answeredBelow < Math.min(sequence, next)
         && pending[at(answeredBelow)] == null) {
       answeredBelow++;
+    }
+  }
+
+  /**
+   * A command was skipped, because an earlier one is missing.
+   *
+   * @return whether all pending commands are to be sent again now. That happens once for each gap,
+   *     since all commands behind a gap are skipped
+   */
+  public boolean overtook(long sequence) {
+    Pending skipped = underWay(sequence);
+    if (skipped == null) {
+      return false;
+    }
+    skipped.queuedIn = 0;
+    long first = answeredBelow;
+    while (underWay(first) == null) {
+      first++;
+    }
+    if (first == repeatedFrom) {
+      return false;
+    }
+    repeatedFrom = first;
+    for (Pending each : waiting()) {
+      each.queuedIn = 0;
+      each.marker = 0;
+    }
+    return true;
+  }
+
+  /** Returns the commands from a skipped one on to their client, unless that has confirmed more. */
+  public void giveBack(Command skipped, RuntimeException why) {
+    if (skipped.answeredBelow() < answeredBelow) {
+      return;
+    }
+    for (Pending waiting : waiting()) {
+      if (waiting.sequence >= skipped.sequence()) {
+        forget(waiting.sequence);
+        waiting.answer(each -> each.completeExceptionally(why));
+      }
     }
   }
 

@@ -48,6 +48,9 @@ public final class ReplicatedState implements StatePersister.Owner {
     /** A command was not applied: its session has ended, or its number is out of bounds. */
     void commandRefused(Command command, boolean hasEnded);
 
+    /** A command was not applied yet: an earlier one is missing, or its result has no room. */
+    void commandSkipped(Command command, boolean lacksRoom);
+
     /** An entry has changed the members. */
     void reconfigured(Configuration next);
 
@@ -392,6 +395,11 @@ public final class ReplicatedState implements StatePersister.Owner {
       owner.commandRefused(command, session == null);
       return;
     }
+    if ((session.isOvertakenBy(command) && core.rules().keepsOrder())
+        || session.lacksRoomFor(command)) {
+      owner.commandSkipped(command, session.lacksRoomFor(command));
+      return;
+    }
     if (!session.isDone(command.sequence())
         || !core.rules().deduplicates()
         || (session.hasFailed(command.sequence()) && !core.rules().keepsFailures())) {
@@ -406,7 +414,7 @@ public final class ReplicatedState implements StatePersister.Owner {
             holds(next.members(), configuration.index())
                 && adopt(new Addresses(next.version(), next.content()));
         session.done(command.sequence(), Value.ofWord(isNewer ? 1 : 0), false);
-      } else if (command.kind() != Command.Kind.APPLY) {
+      } else if (!command.kind().applies()) {
         session.done(command.sequence(), configure(index, command.payload()), false);
       } else {
         divergence.applied(index, place, command.payload(), machine.apply(index, command, session));

@@ -39,6 +39,12 @@ public final class Sessions {
    */
   private static final long RESULT_BYTES_MIN = 8 << 20;
 
+  /** With {@link Release#UNDO}, a session keeps at most so many, or else only its newest result. */
+  private static final long SESSION_BYTES_MAX = 8 << 20;
+
+  /** {@link Command.Kind#NEXT_IF_ROOM} waits beyond so many. One answer to a client has no more. */
+  private static final long UNCONFIRMED_BYTES_MAX = 1 << 20;
+
   private final int sessionsMax;
   private final int commandsMax;
 
@@ -76,6 +82,9 @@ public final class Sessions {
     /** All commands with a lower number have been answered. */
     private long answeredBelow = 1;
 
+    /** All commands with a lower number are done. It only shortens {@link #firstMissing}. */
+    private long doneBelow = 1;
+
     /** By the command's number, modulo the length, which is a power of 2; 0 where there is none. */
     private long[] sequences = new long[8];
 
@@ -101,11 +110,39 @@ public final class Sessions {
     }
 
     private long firstMissing() {
-      long sequence = answeredBelow;
-      while (isDone(sequence)) {
-        sequence++;
+      doneBelow = Math.max(doneBelow, answeredBelow);
+      while (isDone(doneBelow)) {
+        doneBelow++;
       }
-      return sequence;
+      return doneBelow;
+    }
+
+    private long highest() {
+      return Arrays.stream(sequences).max().orElseThrow();
+    }
+
+    /**
+     * Whether a command has overtaken an earlier one. The order of entries does not prevent that: a
+     * new leader can replace an entry by a no-op, and adopt the next one.
+     */
+    boolean isOvertakenBy(Command command) {
+      return command.kind().keepsOrder() && command.sequence() > firstMissing();
+    }
+
+    /** Whether a command must wait until its client has taken earlier results. */
+    boolean lacksRoomFor(Command command) {
+      return command.kind() == Command.Kind.NEXT_IF_ROOM
+          && bytes > UNCONFIRMED_BYTES_MAX
+          && command.sequence() == firstMissing();
+    }
+
+    /** Drops more than it must, so that the next commands need no search. */
+    private void dropOldest() {
+      long newest = highest();
+      while (bytes > SESSION_BYTES_MAX - SESSION_BYTES_MAX / 4 && answeredBelow < newest) {
+        // Safety: the commands still count as applied, so a repeat is not applied again.
+        answered(answeredBelow + 1);
+      }
     }
 
     /** Whether a command was applied, and failed. */
@@ -202,6 +239,9 @@ public final class Sessions {
    * @param ended gets the sessions that end for it
    */
   void limitResults(long bytesMax, FeatureTable features, Consumer<Session> ended) {
+    if (last != null && last.bytes > SESSION_BYTES_MAX && features.isOn(Release.UNDO)) {
+      last.dropOldest();
+    }
     if (resultBytes <= bytesMax) {
       return;
     }
@@ -226,7 +266,7 @@ public final class Sessions {
     }
     // A missing command of these sessions is then never applied, and its outcome is unknown.
     if (resultBytes > spared + bytesMax) {
-      dropResults(target, session -> Arrays.stream(session.sequences).max().orElseThrow() + 1);
+      dropResults(target, session -> session.highest() + 1);
     }
   }
 
@@ -307,8 +347,7 @@ public final class Sessions {
       for (int i = 0; i < session.sequences.length; i++) {
         Value result = session.results[i];
         if (result != null) {
-          // Numbers are positive, and a minus marks a failure. A release that knows no failures
-          // refuses to read that; otherwise it would take the text for a result.
+          // Numbers are positive, and a minus marks a failure.
           long sequence = session.sequences[i];
           writer.putLong(session.failed[i] ? -sequence : sequence).putValue(result);
         }

@@ -71,7 +71,10 @@ public final class StoredState implements Archive.Recovery {
 
   private void inSession(long index, Command command) {
     Sessions.Session session = sessions.use(command.session());
-    if (session == null || !sessions.accepts(session, command)) {
+    if (session == null
+        || !sessions.accepts(session, command)
+        || session.isOvertakenBy(command)
+        || session.lacksRoomFor(command)) {
       return;
     }
     // Safety: the log may hold a command twice, and the replicas have applied it once.
@@ -85,11 +88,11 @@ public final class StoredState implements Archive.Recovery {
     try {
       // The log's own commands answer with a word. Only its size matters here.
       Value result =
-          command.kind() == Command.Kind.APPLY
+          command.kind().applies()
               ? machine.apply(Origin.TRUSTED, index, command.payload())
               : Value.ofWord(0);
       session.done(command.sequence(), result, false);
-      if (command.kind() == Command.Kind.APPLY) {
+      if (command.kind().applies()) {
         outcomes.putInt(hash.of(result));
       }
     } catch (Throwable thrown) { // the command has failed at the replicas too, and its sender knows

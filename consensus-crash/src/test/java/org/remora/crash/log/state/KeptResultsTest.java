@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.log.LogSettings;
 import org.remora.log.internal.FeatureTable;
@@ -36,6 +38,29 @@ class KeptResultsTest {
     assertThat(first.isDone(9)).isFalse();
     assertThat(first.isDone(10)).isTrue();
     assertThat(ended).isEmpty();
+  }
+
+  @Test
+  void theSessionOfTheLastCommandIsBoundedInAnyOrder() {
+    FeatureTable features = FeatureTable.EMPTY.with(Release.UNDO, 1, Release.CURRENT);
+    for (int step : new int[] {1, -1}) {
+      Sessions.Session session = sessions.open(sessions.size(), ended::add);
+      for (long sequence = 100; Math.abs(sequence - 100) < 50; sequence += step) {
+        if (!session.isDone(sequence)) {
+          session.done(sequence, MEBIBYTE, false);
+        }
+        sessions.limitResults(Long.MAX_VALUE, features, ended::add);
+        assertThat(session.isDone(sequence)).isTrue();
+      }
+      assertThat(LongStream.range(1, 200).filter(each -> isKept(session, each)))
+          .hasSizeBetween(1, 8);
+    }
+  }
+
+  private static boolean isKept(Sessions.Session session, long sequence) {
+    CompletableFuture<Value> result = new CompletableFuture<>();
+    session.answer(sequence, result);
+    return !result.isCompletedExceptionally();
   }
 
   @Test

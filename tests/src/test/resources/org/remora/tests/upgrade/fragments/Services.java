@@ -139,7 +139,7 @@ class Services {
 
   /** operate/heap.md */
   void limit() throws Exception {
-    Service.of(Jobs::new, Submit.class, Drop.class).allowWhenFull(Drop.class);
+    Service.of(Jobs::new, Submit.class, Drop.class);
   }
 
   /** operate/own-service.md */
