@@ -28,6 +28,8 @@ prepare() {
     packages+=(python3-{kazoo,pytest,pytest-timeout,gevent,eventlet,pure-sasl,objgraph,mock})
   # The prover of the models, and the linter for their sources.
   /usr/bin/python3 -c 'import z3, pyflakes' 2>/dev/null || packages+=(python3-{z3,pyflakes})
+  # The tests of databases start a server of their own.
+  compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || packages+=(postgresql)
   [ -e /etc/ssl/certs/ca-certificates.crt ] || packages+=(ca-certificates)
   if [ ${#packages[@]} -gt 0 ]; then
     export DEBIAN_FRONTEND=noninteractive

@@ -21,6 +21,7 @@ import org.remora.apps.agreement.TableCommand;
 import org.remora.apps.bench.BenchCommand;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.HeapTrimmer;
 import org.remora.apps.common.OptionParser;
 import org.remora.apps.common.Terminal;
 import org.remora.apps.common.Version;
@@ -127,6 +128,9 @@ public final class Main implements Runnable {
    * @param args the command line
    */
   public static void main(String[] args) {
+    if (Boolean.getBoolean("remora.trim-heap")) {
+      HeapTrimmer.start();
+    }
     PrintWriter err = utf8(FileDescriptor.err);
     for (int i = 0; i < args.length; i++) {
       if (!isDecoded(args[i])) {

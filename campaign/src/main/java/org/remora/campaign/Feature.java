@@ -125,7 +125,8 @@ enum Feature {
     return switch (this) {
       case SLOW_LEADER, SHORT_OF_DISK, FLOOD -> 1;
       case EARLY_LIAR, CLOCK_SLIP, RESTORED_MACHINE, STATE_LIMIT -> 2;
-      case UNDO, KEPT_BY_LEADER -> 4;
+      case KEPT_BY_LEADER -> 4;
+      case UNDO -> 8;
       case IDLE, COUNTED_COPIES, LASTING_FAULT, SWAPPED_VOLUMES, NEW_ADDRESS, RESTORE -> 6;
       case BRISK -> 20;
       case FREQUENT_SNAPSHOTS -> 16;

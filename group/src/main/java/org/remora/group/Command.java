@@ -16,9 +16,10 @@ public interface Command<S, R extends @Nullable Object> {
    * this command and the state: not on a clock, a random number, or the order of a hash table.
    * {@link InContext} offers agreed ones.
    *
-   * <p>To refuse the command, throw before you change anything. The sender's future then fails with
-   * a {@link org.remora.crash.log.CommandFailedException}, or with a {@linkplain
-   * Service#withRefusal typed refusal}.
+   * <p>To refuse the command, throw. A member undoes its changes, which costs nothing if the
+   * exception precedes them. The sender's future then fails with a {@link
+   * org.remora.crash.log.CommandFailedException}, or with a {@linkplain Service#withRefusal typed
+   * refusal}.
    *
    * @return the result; may be null. The sender gets a copy, so it may be a part of the state
    */

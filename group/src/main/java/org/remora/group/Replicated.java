@@ -42,8 +42,9 @@ public final class Replicated<S> extends Member implements ServiceAccess<S> {
   }
 
   /**
-   * Applies a command at all replicas, exactly once. Commands that are unanswered at the same time
-   * are applied in any order.
+   * Applies a command at all replicas, exactly once. On the crash log one thread's commands keep
+   * their order. On the Byzantine log, those that are unanswered at the same time are applied in
+   * any order.
    *
    * @return the command's result; see {@link org.remora.log.Log#append} for its failures
    */

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The use of a running {@link Service}, for code that works at a {@linkplain Replicated member} and
- * at a {@link Client}. Only a client has deadlines, and keeps the order of unanswered commands.
- * Thread-safe.
+ * at a {@link Client}. Only a client has deadlines, and keeps the order of unanswered commands on
+ * the Byzantine log too. Thread-safe.
  *
  * <p>No method blocks. Futures complete on an event loop, so their callbacks must not block.
  *

@@ -585,9 +585,8 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    * to a fresh copy, to one that is restored between them, and to ones whose hash tables have other
    * orders.
    *
-   * @throws IllegalStateException afterwards, if anything differs, if a command has thrown after it
-   *     changed the state, or if a member had stopped by itself. A test that expects this
-   *     {@linkplain #kill kills} that member first
+   * @throws IllegalStateException afterwards, if anything differs, or if a member had stopped by
+   *     itself. A test that expects this {@linkplain #kill kills} that member first
    */
   @Override
   public void close() {

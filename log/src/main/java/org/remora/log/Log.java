@@ -35,7 +35,8 @@ public interface Log {
 
   /**
    * Appends a command. While this replica runs, the command takes effect exactly once, even if the
-   * leader changes. Commands that are unanswered at the same time are applied in any order.
+   * leader changes. The crash log applies one thread's commands in their order. The Byzantine log
+   * applies those that are unanswered at the same time in any order.
    *
    * @return the state machine's result. The future can fail with:
    *     <ul>

@@ -35,7 +35,7 @@ import org.remora.tests.support.Slow;
 class CampaignTest {
   /** Forgets its total at each restore. */
   static final class Till {
-    static final Service<Till> SERVICE = Service.of(Till::new, Pay.class);
+    static final Service<Till> SERVICE = Service.of(Till::new, Pay.class).afterRestore(_ -> {});
 
     final List<Integer> payments = new ArrayList<>();
     transient int total;

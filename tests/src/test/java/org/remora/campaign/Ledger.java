@@ -58,8 +58,8 @@ class Ledger {
   /** Is 0, except after a {@link Bug}. */
   private int noise;
 
-  static Service<Ledger> program(int version, boolean undoes) {
-    return (undoes ? WITH_UNDO : ON_HEAP).get(version - 1);
+  static Service<Ledger> program(int version, boolean testsState) {
+    return (testsState ? WITH_UNDO : ON_HEAP).get(version - 1);
   }
 
   /** The position counts the notes, from 1. */

@@ -89,20 +89,19 @@ final class LedgerApplication extends Application {
     return new LedgerApplication(run, new HashMap<>());
   }
 
-  /** A full state would make each undo slow. */
-  private boolean undoes() {
-    return plan.has(Feature.UNDO) && !plan.has(Feature.STATE_LIMIT);
+  /** Whether the state is tested after each command. A full or large one would make that slow. */
+  private boolean testsState() {
+    return plan.has(Feature.UNDO) && !plan.has(Feature.STATE_LIMIT) && plan.seed() % 2 != 0;
   }
 
   /** In half of the runs with large commands, one of them makes members pause for snapshots. */
   private int ballast(long id, String filler) {
-    boolean grows =
-        plan.has(Feature.LARGE_COMMANDS) && plan.seed() % 2 == 0 && databases == null && !undoes();
+    boolean grows = plan.has(Feature.LARGE_COMMANDS) && plan.seed() % 2 == 0 && databases == null;
     return grows && id == 10 && filler.isEmpty() ? LARGE_ITEMS : 0;
   }
 
   private Service<Ledger> program(int version) {
-    return Ledger.program(version, undoes());
+    return Ledger.program(version, testsState());
   }
 
   @Override
@@ -200,9 +199,10 @@ final class LedgerApplication extends Application {
       if (floods) {
         return send(new Ledger.Note(++lastId, -1, 0, "x".repeat(Flood.COMMAND_BYTES), 0));
       }
-      if (undoes() && random.nextInt(7) == 0) {
+      if (plan.has(Feature.UNDO) && random.nextInt(7) == 0) {
         refused.add(++lastId);
-        return refuse(new Ledger.Slip(lastId, databases != null || random.nextBoolean()));
+        return refuse(
+            new Ledger.Slip(lastId, databases != null || !testsState() || random.nextBoolean()));
       }
       return plan.has(Feature.REFUSALS) && random.nextInt(7) == 0
           ? refuse(version == 1 ? new Ledger.Refuse() : new Ledger.RefuseTyped())
@@ -379,7 +379,7 @@ final class LedgerApplication extends Application {
       return;
     }
     ServiceAccess<Ledger> service = serviceOf(run.callers.get(0));
-    if (own.nextInt(12) == 0 && !plan.has(Feature.STATE_LIMIT) && !undoes()) {
+    if (own.nextInt(12) == 0 && !plan.has(Feature.STATE_LIMIT) && !testsState()) {
       run.note("the state grows beyond 8 MiB, so that its backup travels in parts");
       var large = new Ledger.Note(++lastId, -1, 0, "x".repeat(10_000), 850);
       run.await(run.deadline(), Oracle.ANSWERS, "a large state", service.submit(large));

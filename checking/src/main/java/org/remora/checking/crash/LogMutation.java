@@ -45,6 +45,8 @@ import org.remora.memory.ProcessContext;
  *       ({@code RemoteMemoryTest}).
  *   <li>A backup is made from a stopped replica's store: {@code LogRules.deduplicates}, {@code
  *       LogRules.checksReplay} ({@code StoredStateTest}).
+ *   <li>A new leader drops a command, and adopts the next one of its session: {@code
+ *       LogRules.keepsOrder} ({@code StatePartsTest}).
  *   <li>A memory is added that is down, or not filled yet: {@code JOIN_UNFILLED}, {@code
  *       COUNT_JOINING_MEMORY} ({@code LogDirectedTest}).
  *   <li>A leader starts after a resize or a loss, and must fence: {@code FORGET_TERMS}, {@code

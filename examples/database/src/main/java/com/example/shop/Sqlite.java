@@ -25,7 +25,8 @@ public class Sqlite implements Database {
     try (Statement setup = connection.createStatement()) {
       setup.execute("PRAGMA journal_mode = WAL"); // views and commits do not wait for each other
       setup.execute("PRAGMA synchronous = NORMAL"); // atomic, but not forced: the log is durable
-      setup.execute("CREATE TABLE IF NOT EXISTS remora_notes (key INTEGER PRIMARY KEY, note BLOB NOT NULL)");
+      setup.execute(
+          "CREATE TABLE IF NOT EXISTS remora_notes (key INTEGER PRIMARY KEY, note BLOB NOT NULL)");
       for (String definition : definitions) {
         setup.execute("CREATE TABLE IF NOT EXISTS " + definition);
         tables.add(definition.split(" ")[0]);
@@ -67,37 +68,42 @@ public class Sqlite implements Database {
     } catch (SQLException e) {
       cause.addSuppressed(e);
     }
-    return new IllegalStateException(cause); // Keep the cause: isFailure needs it.
-  }
-
-  /** SQLite has no SQLState. Its codes for bad input are 18 (too big), 19 (constraint) and 20 (mismatch). */
-  @Override
-  public boolean isFailure(Throwable thrown) {
-    if (thrown.getCause() instanceof SQLException e && Set.of(18, 19, 20).contains(e.getErrorCode())) return false;
-    return Database.super.isFailure(thrown);
+    return new IllegalStateException(
+        cause); // Keep the cause: it tells bad input from a failed database.
   }
 
   @Override
   public byte[] note(long key) throws SQLException {
-    try (ResultSet row = prepare("SELECT note FROM remora_notes WHERE key = ?", key).executeQuery()) {
+    try (ResultSet row =
+        prepare("SELECT note FROM remora_notes WHERE key = ?", key).executeQuery()) {
       return row.next() ? row.getBytes(1) : null;
     }
   }
 
   @Override
-  public void putNote(long key, byte[] note) { update("REPLACE INTO remora_notes VALUES (?, ?)", key, note); }
+  public void putNote(long key, byte[] note) {
+    update("REPLACE INTO remora_notes VALUES (?, ?)", key, note);
+  }
 
   @Override
-  public void removeNote(long key) { update("DELETE FROM remora_notes WHERE key = ?", key); }
+  public void removeNote(long key) {
+    update("DELETE FROM remora_notes WHERE key = ?", key);
+  }
 
   @Override
-  public void commit() throws SQLException { connection.commit(); }
+  public void commit() throws SQLException {
+    connection.commit();
+  }
 
   @Override
-  public void rollback() throws SQLException { connection.rollback(); }
+  public void rollback() throws SQLException {
+    connection.rollback();
+  }
 
   @Override
-  public void close() throws SQLException { connection.close(); }
+  public void close() throws SQLException {
+    connection.close();
+  }
 
   @Override
   public void clear() {
@@ -105,7 +111,10 @@ public class Sqlite implements Database {
     tables.forEach(table -> update("DELETE FROM " + table));
   }
 
-  /** A part is a sequence of rows. A row is the number of its table, that of its columns, and their texts. */
+  /**
+   * A part is a sequence of rows. A row is the number of its table, that of its columns, and their
+   * texts.
+   */
   @Override
   public void load(byte[] part) throws IOException {
     for (var in = new DataInputStream(new ByteArrayInputStream(part)); in.available() > 0; ) {
@@ -122,8 +131,10 @@ public class Sqlite implements Database {
     List<ResultSet> rest = new ArrayList<>();
     try {
       reader.setAutoCommit(false);
-      // The first query fixes what this transaction sees. The order needs no sorting: it is the key's.
-      for (String table : tables) rest.add(reader.createStatement().executeQuery("SELECT * FROM " + table + " ORDER BY 1"));
+      // The first query fixes what this transaction sees. The order needs no sorting: it is the
+      // key's.
+      for (String table : tables)
+        rest.add(reader.createStatement().executeQuery("SELECT * FROM " + table + " ORDER BY 1"));
     } catch (SQLException e) {
       reader.close();
       throw e;
@@ -148,7 +159,9 @@ public class Sqlite implements Database {
         return part.size() == 0 ? null : part.toByteArray();
       }
 
-      public void close() throws SQLException { reader.close(); }
+      public void close() throws SQLException {
+        reader.close();
+      }
     };
   }
 }

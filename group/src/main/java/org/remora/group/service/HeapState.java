@@ -30,6 +30,9 @@ final class HeapState implements ApplicationState {
   /** A state with a larger estimate is measured during a pause, unless it proves small. */
   private static final int MEASURED_BYTES_MAX = 1 << 20;
 
+  /** Less than any element of a collection takes. Replicas with another number would differ. */
+  private static final int IGNORED_BYTES = 48;
+
   private static final long UNKNOWN = -1;
 
   final StateHolder holder;
@@ -121,7 +124,7 @@ final class HeapState implements ApplicationState {
     }
     if (isTried) {
       long bytes = measure(UNKNOWN);
-      long growth = bytes - core.frame.size.bytes;
+      long growth = growthTo(bytes);
       core.frame.full.tried(name, call.bytes().length(), growth);
       if (growth > 0) {
         throw full();
@@ -206,8 +209,15 @@ final class HeapState implements ApplicationState {
     return core.frame.rules.undoes() ? schema::heapBytes : schema::heapBytesOfElements;
   }
 
+  /** A counter that needs another byte must not keep a full queue from being drained. */
+  private long growthTo(long bytes) {
+    long growth = bytes - core.frame.size.bytes;
+    long limit = core.limit.bytes().orElse(Long.MAX_VALUE);
+    return growth > 0 && growth < IGNORED_BYTES && bytes - limit < limit / 8 ? 0 : growth;
+  }
+
   private void take(long bytes) {
-    boolean hasGrown = bytes > core.frame.size.bytes;
+    boolean hasGrown = growthTo(bytes) > 0;
     core.frame.size.measured(bytes, core.frame.rules);
     core.limit.setSize(bytes);
     core.frame.full.measured(core.isFull(), hasGrown);

@@ -25,7 +25,8 @@ import org.remora.tests.support.Slow;
 @Search
 @Slow
 class ServiceTrialTest {
-  private static final Service<Jobs> JOBS = Service.of(Jobs::new, Submit.class, Waiting.class);
+  private static final Service<Jobs> JOBS =
+      Service.of(Jobs::new, Submit.class, Waiting.class).afterRestore(_ -> {});
 
   static final class Jobs {
     final Deque<String> waiting = new ArrayDeque<>();

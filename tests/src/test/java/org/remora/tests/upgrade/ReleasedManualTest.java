@@ -38,7 +38,9 @@ class ReleasedManualTest {
     List<MatchResult> programs = find("(?s)```java\n([^`]*?public class (\\w+).*?)```", page);
     assertThat(programs).isNotEmpty();
     for (MatchResult program : programs) {
-      Files.writeString(directory.resolve(program.group(2) + ".java"), program.group(1));
+      // The changelog has this step.
+      String upgraded = program.group(1).replaceAll("\\.allowWhenFull\\(.*?\\)", "");
+      Files.writeString(directory.resolve(program.group(2) + ".java"), upgraded);
     }
     Records.compile(directory, directory);
   }

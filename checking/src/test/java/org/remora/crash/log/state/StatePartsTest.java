@@ -8,10 +8,13 @@ import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.LearningReplica;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.LogWorld;
 import org.remora.crash.log.StatefulReplica;
+import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.format.Command;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -121,6 +124,36 @@ class StatePartsTest {
       state.decide(1, word);
       assertThat(changes).containsExactly("refused", "applied 1");
       assertThat(machine.size()).isZero();
+    }
+
+    /** A new leader has replaced the entry with the first command by a no-op. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCommandWaitsForItsPredecessorUnlessTheRuleIsBroken(boolean keepsOrder) {
+      StatefulReplica replica =
+          new StatefulReplica() {
+            @Override
+            public LogRules rules() {
+              return new LogRules() {
+                @Override
+                public boolean keepsOrder() {
+                  return keepsOrder;
+                }
+              };
+            }
+          };
+      List<Command> commands = new ArrayList<>();
+      for (long sequence = 1; sequence <= 2; sequence++) {
+        replica.journal.append(Value.ofWord(sequence));
+        commands.add(new Command(Command.Kind.NEXT, 1, sequence, 1, Value.ofWord(sequence)));
+      }
+      replica.state.decide(1, open);
+      replica.state.decide(2, Value.EMPTY);
+      replica.state.decide(3, Command.encodeAll(commands.subList(1, 2)));
+      assertThat(replica.machine.size()).isEqualTo(keepsOrder ? 0 : 1);
+
+      replica.state.decide(4, Command.encodeAll(commands));
+      assertThat(replica.machine.size()).isEqualTo(2);
     }
 
     @Test
