@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,9 +28,11 @@ import org.remora.tests.support.Search;
 
 /** A test group names the common mistakes, even if no member has noticed them. */
 class SlipsTest {
-  /** Its hook forgets the index. */
+  /** A hook that forgets the index. It casts nothing, so it also takes copies of the classes. */
+  private static final Consumer<Object> FORGETS = _ -> {};
+
   private static final Service<Shop> SHOP =
-      Service.of(Shop::new, Slip.class, Peek.class).afterRestore(_ -> {});
+      Service.of(Shop::new, Slip.class, Peek.class).afterRestore(FORGETS);
 
   /** Gives another value at each call, as a clock does. */
   private static final AtomicLong CLOCK = new AtomicLong();
@@ -166,7 +169,7 @@ class SlipsTest {
   })
   void soIsOneJvm(Pick pick, String message) throws Exception {
     for (Service<Shop> service :
-        List.of(PICKS, Service.of(Shop::new, Pick.class).afterRestore(_ -> {}))) {
+        List.of(PICKS, Service.of(Shop::new, Pick.class).afterRestore(FORGETS))) {
       assertThatThrownBy(() -> pick(service, pick)).hasMessageContaining(message);
       pick(service, Pick.SORTED);
     }
@@ -185,7 +188,7 @@ class SlipsTest {
 
   @Test
   void aLateUpgradeEndsNoCheck() throws Exception {
-    var later = Service.of(Shop::new, Pick.class, Slip.class).afterRestore(s -> s.index.clear());
+    var later = Service.of(Shop::new, Pick.class, Slip.class).afterRestore(FORGETS);
     var group = TestGroup.of(3, PICKS).productionSizes().seed(1).start();
     group.upgrade(1, later);
     group.upgrade(2, later).upgradeWithout(3).get();
