@@ -407,7 +407,7 @@ public final class Service<S> {
               options.clockPeriod,
               initial == null,
               options.decisions == null ? UnaryOperator.identity() : options.decisions,
-              new Writes(schema.commandClasses()));
+              new Writes(schema.commandClasses(), schema.shape().classes()));
       program = known;
     }
     return known;

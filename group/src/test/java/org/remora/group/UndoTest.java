@@ -204,6 +204,36 @@ class UndoTest {
     }
   }
 
+  @Search
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSenderThatKeepsFailingHalfWayWaitsAndTheOthersDoNot(boolean isClient) throws Exception {
+    try (var group = start(BANK, false);
+        var client = group.client(BANK)) {
+      group.any().submit(new Open(20_000, "")).join();
+      ServiceAccess<Bank> careless = isClient ? client : group.member(1);
+      AtomicInteger failures = new AtomicInteger();
+      keepFailing(careless, failures);
+      for (int i = 0; i < 50; i++) {
+        group.member(1).submit(new Transfer("ann", "bob", 1)).join();
+        group.simulation().runFor(Duration.ofMillis(20));
+      }
+      assertThat(failures).hasValueBetween(2, 10);
+      failures.set(Integer.MIN_VALUE);
+      assertAtEach(group, "50 150 {} []");
+    }
+  }
+
+  private static void keepFailing(ServiceAccess<Bank> bank, AtomicInteger failures) {
+    var _ =
+        bank.submit(new Transfer("ann", "bbo", 1))
+            .whenComplete((_, _) -> {
+              if (failures.incrementAndGet() > 0) {
+                keepFailing(bank, failures);
+              }
+            });
+  }
+
   static final class Counter {
     static long lastId;
     static boolean isVerbose;

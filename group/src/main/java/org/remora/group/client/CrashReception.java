@@ -175,7 +175,7 @@ public final class CrashReception extends Reception {
     }
     return counted(
         body.length() + (long) OVERHEAD_BYTES * commands.size(),
-        gates.whenReady(() -> append(key, first, commands)));
+        gates.whenReady(() -> gates.withinUndoBudget(commands, append(key, first, commands))));
   }
 
   private CompletableFuture<Value> append(long key, long first, List<Value> commands) {

@@ -105,7 +105,7 @@ final class HashOrderCheck {
         program.clockPeriod(),
         false,
         program.decisions(),
-        new Writes(schema.commandClasses()));
+        new Writes(schema.commandClasses(), schema.shape().classes()));
   }
 
   private boolean isOwnService(Field field) throws IllegalAccessException {

@@ -75,7 +75,7 @@ public record Program(
                 + " is transient, so a restart loses its value. Rebuild it with Service.afterRestore")
         .or(() ->
             writes
-                .assignedStatic(classes)
+                .assignedStatic()
                 .map(field ->
                     name(field)
                         + " is static, and a command assigns it, so a restart loses its value. Make it a field of the state"));

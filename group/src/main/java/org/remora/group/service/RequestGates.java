@@ -1,5 +1,6 @@
 package org.remora.group.service;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -23,6 +24,8 @@ public final class RequestGates {
 
   private static final int WAITING_MAX = 65_536;
 
+  private static final long CHEAP_UNDO_BYTES = 64 << 10;
+
   /** An open gate says nothing about the time after the event loop was paused for so long. */
   private static final long CHECKED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -42,6 +45,7 @@ public final class RequestGates {
   volatile String progress = "this member has not caught up";
 
   private final ServiceCore core;
+  private final Node node;
   private final Log log;
   private final Runnable waitsForTime;
   private final Platform platform = Platform.current();
@@ -65,6 +69,7 @@ public final class RequestGates {
   /** {@code waitsForTime} runs on any thread, after a command was held for the agreed time. */
   RequestGates(ServiceCore core, Node node, Log log, Runnable waitsForTime) {
     this.core = core;
+    this.node = node;
     this.log = log;
     this.waitsForTime = waitsForTime;
     ready = new Gate(node);
@@ -89,6 +94,7 @@ public final class RequestGates {
     settled.fail(notSent);
     timely.fail(notSent);
     paced.fail(notSent);
+    core.undoBudget.releaseAll();
   }
 
   /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
@@ -104,7 +110,17 @@ public final class RequestGates {
   }
 
   private CompletableFuture<Value> append(Value command, long waitNanosMax) {
-    return waitNanosMax > 0 ? log.append(command, waitNanosMax) : log.append(command);
+    CompletableFuture<Value> answer =
+        waitNanosMax > 0 ? log.append(command, waitNanosMax) : log.append(command);
+    return withinUndoBudget(List.of(command), answer);
+  }
+
+  /** As {@link UndoBudget#delayed}. A small state is undone about as fast as a command arrives. */
+  public CompletableFuture<Value> withinUndoBudget(
+      List<Value> commands, CompletableFuture<Value> answer) {
+    return core.state.snapshotBytes() > CHEAP_UNDO_BYTES
+        ? core.undoBudget.delayed(node, commands, answer)
+        : answer;
   }
 
   /** Reads linearizably. */

@@ -47,6 +47,7 @@ public final class ServiceCore {
   final CommandRunner commands = new CommandRunner(this);
   final Upgrades upgrades = new Upgrades(this);
   final Subscribers subscribers = new Subscribers();
+  final UndoBudget undoBudget = new UndoBudget();
   Voters voters = Voters.TRUSTED;
 
   /** What the member has found for its health; else empty. */

@@ -87,10 +87,11 @@ final class Undo {
               + call.request().kind().name()
               + ": the disk had no room for a copy of the state. Free space, and start the member again");
     }
+    core.undoBudget.spend(call.bytes(), log.baseBytes() + log.newBytes());
+    wantsBase = log.newBytes() > log.baseBytes();
     if (log.baseBytes() > Snapshots.SMALL_BYTES) {
       holder.load(this::rebuild);
     } else {
-      wantsBase = log.newBytes() > log.baseBytes();
       holder.set(rebuildOrStop());
     }
   }

@@ -2,7 +2,6 @@ package org.remora.group.writes;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,18 +16,24 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A proof assumes that the code which the JDK calls unseen changes no state: {@code equals},
  * {@code hashCode}, {@code compareTo}, {@code toString}, and comparators and functions in fields.
- * It also assumes that no static field holds an object of a subclass that overrides a called
- * method.
+ * It also assumes that those in fields throw no class of the application, and that no static field
+ * holds an object of a subclass that overrides a called method.
  */
 public final class Writes {
   private static final String ENTRY = "applyTo";
+  private static final List<String> UNSEEN = List.of("equals", "hashCode", "compareTo", "toString");
 
   private final List<Class<?>> commands;
+  private final List<Class<?>> types;
   private final Map<Class<?>, Effect> effects = new HashMap<>();
   private @Nullable Methods methods;
 
-  /** {@code commands} are the classes of all commands; it may be empty. */
-  public Writes(List<Class<?>> commands) {
+  /** Whether one of the methods that the JDK calls unseen has a throw statement. */
+  private boolean throwsUnseen;
+
+  /** Takes the classes of all commands, and all classes whose fields the program encodes. */
+  public Writes(List<Class<?>> commands, List<Class<?>> types) {
+    this.types = List.copyOf(types);
     this.commands = List.copyOf(commands);
   }
 
@@ -43,6 +48,12 @@ public final class Writes {
                   .findFirst()
                   .orElse(Writes.class.getClassLoader()));
       commands.forEach(this::effectOf);
+      throwsUnseen =
+          types.stream()
+              .filter(type -> !KnownCalls.has(type.getName().replace('.', '/')))
+              .flatMap(type ->
+                  UNSEEN.stream().flatMap(name -> methods().named(type.getName(), name).stream()))
+              .anyMatch(flow -> flow.effect.mayThrow());
     }
     return methods;
   }
@@ -77,7 +88,9 @@ public final class Writes {
       return false;
     }
     Effect effect = effectOf(command);
-    if (!effect.failsLate()) {
+    // Only a throw statement throws a class of the application.
+    boolean isOwn = !thrown.getClass().getName().startsWith("java");
+    if (!effect.failsLate() || (isOwn && !effect.throwsLate() && !throwsUnseen)) {
       return true;
     }
     StackTraceElement[] trace = thrown.getStackTrace();
@@ -85,13 +98,6 @@ public final class Writes {
         Stream.of(trace)
             .takeWhile(frame -> !frame.getClassName().equals(caller.getName()))
             .toList();
-    // Only a throw statement throws a class of the application. The JDK may call one unseen,
-    // though.
-    if (!effect.throwsLate()
-        && !thrown.getClass().getName().startsWith("java")
-        && frames.stream().noneMatch(Writes::isKnown)) {
-      return true;
-    }
     // A trace that does not reach the caller proves nothing. The JVM omits that of a frequent
     // fault.
     return !frames.isEmpty() && frames.size() < trace.length && areAbsentAlong(frames);
@@ -126,9 +132,9 @@ public final class Writes {
                     callee != null && isKnown(callee)));
   }
 
-  /** A static field of these classes or of a command's, if a command assigns it. */
-  public synchronized Optional<Field> assignedStatic(Collection<Class<?>> classes) {
-    return Stream.concat(classes.stream(), commands.stream())
+  /** A static field of the program's classes, if a command assigns it. */
+  public synchronized Optional<Field> assignedStatic() {
+    return Stream.concat(types.stream(), commands.stream())
         .flatMap(type -> Stream.of(type.getDeclaredFields()))
         .filter(field -> Modifier.isStatic(field.getModifiers()))
         .filter(field -> !Modifier.isFinal(field.getModifiers()) && !field.isSynthetic())

@@ -277,7 +277,7 @@ class WritesTest {
       order.applyTo(bank);
     } catch (RuntimeException thrown) {
       assertThat(bank.toString().equals(new Bank().toString())).isEqualTo(!changes);
-      return new Writes(List.of(order.getClass()))
+      return new Writes(List.of(order.getClass()), changes ? List.of(Money.class) : List.of())
           .areAbsentBefore(thrown, order.getClass(), WritesTest.class);
     }
     throw new AssertionError("the command has succeeded");
@@ -305,7 +305,7 @@ class WritesTest {
             return new LinkedHashMap<>(16, .75f, true);
           }
         };
-    Writes writes = new Writes(List.of(reading.getClass(), making.getClass()));
+    Writes writes = new Writes(List.of(reading.getClass(), making.getClass()), List.of());
     assertThat(writes.areAbsentBefore(new Refused(false), reading.getClass(), WritesTest.class))
         .isFalse();
   }
