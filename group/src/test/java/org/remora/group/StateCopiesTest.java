@@ -117,7 +117,7 @@ class StateCopiesTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void savingAndLoadingMakeNoExtraCopy(boolean byzantine) throws Exception {
+  void savingAndLoadingMakeOnlyTheCopiesThatTheyKeep(boolean byzantine) throws Exception {
     start(byzantine, 1, 2, 3);
     Site.get(members.get(3).submit(new Add(1)));
     site.cluster.runFor(Duration.ofMillis(500));
@@ -129,7 +129,8 @@ class StateCopiesTest {
     start(byzantine, 3);
 
     assertThat(Site.get(members.get(3).read(new Count()))).isEqualTo(PAGES + 1);
-    assertThat(copies()).as("loading").isEqualTo(byzantine ? 1 : 0);
+    // One copy is the base for undoing commands, because the log frees the file that it has read.
+    assertThat(copies()).as("loading").isEqualTo(byzantine ? 2 : 1);
   }
 
   @Search
@@ -155,7 +156,7 @@ class StateCopiesTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFetchedStateIsWrittenOnArrivalAndToTheStore(boolean byzantine) throws Exception {
+  void aFetchedStateIsWrittenOnArrivalToTheStoreAndAsTheBaseForUndoing(boolean byzantine) throws Exception {
     checkpointEntries = 16;
     start(byzantine, 1, 2, 3);
     Site.get(members.get(3).submit(new Add(1)));
@@ -171,6 +172,6 @@ class StateCopiesTest {
 
     assertThat(Site.get(members.get(3).read(new Count()))).isEqualTo(PAGES + 1);
     site.cluster.runFor(Duration.ofMillis(500));
-    assertThat(copies()).isEqualTo(2);
+    assertThat(copies()).isEqualTo(3);
   }
 }
