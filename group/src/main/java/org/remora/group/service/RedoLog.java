@@ -20,7 +20,7 @@ import org.remora.memory.parts.Parts;
  * this costs no encoding of its own while the log takes snapshots. Thread-safe.
  */
 final class RedoLog {
-  /** Further commands go to a temporary file. */
+  /** Further commands of a small state go to a temporary file. */
   static final int HEAP_BYTES_MAX = 8 << 20;
 
   /**
@@ -51,7 +51,10 @@ final class RedoLog {
     /** Returns false if the disk has refused too much. */
     private boolean close(Value chunk) {
       bytes += chunk.length();
-      return bytes <= HEAP_BYTES_MAX ? onHeap.add(chunk) : onDisk.append(chunk);
+      // A large state needs its heap, and has a temporary file anyway.
+      boolean fits =
+          bytes <= (baseBytes() > Snapshots.SMALL_BYTES ? Snapshots.SMALL_BYTES : HEAP_BYTES_MAX);
+      return fits && onDisk.bytes() == 0 ? onHeap.add(chunk) : onDisk.append(chunk);
     }
 
     private boolean closeChunk() {

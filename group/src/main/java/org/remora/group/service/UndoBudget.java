@@ -2,6 +2,7 @@ package org.remora.group.service;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -30,8 +31,8 @@ final class UndoBudget {
   /** By the bytes of a command, when its sender may learn that it has failed. */
   private final Map<Value, Long> heldUntil = new ConcurrentHashMap<>();
 
-  private final Map<CompletableFuture<Value>, CompletableFuture<Value>> held =
-      new ConcurrentHashMap<>();
+  /** Each gives one answer that waits. */
+  private final Set<Runnable> held = ConcurrentHashMap.newKeySet();
 
   /** When all undoing so far is paid for. Used on the event loop. */
   private long paidAt = platform.nanoTime();
@@ -57,8 +58,9 @@ final class UndoBudget {
         answer.whenComplete((_, _) -> {
           long nanos = heldUntil.isEmpty() ? 0 : nanosLeft(commands);
           if (nanos > 0) {
-            held.put(later, answer);
-            node.execute(() -> node.clock().after(nanos, () -> release(later)));
+            Runnable pass = () -> Futures.forward(answer, later);
+            held.add(pass);
+            node.execute(() -> node.clock().after(nanos, () -> release(pass)));
           } else {
             Futures.forward(answer, later);
           }
@@ -68,13 +70,12 @@ final class UndoBudget {
 
   /** Gives all answers now, because the member stops. */
   void releaseAll() {
-    held.keySet().forEach(this::release);
+    held.forEach(this::release);
   }
 
-  private void release(CompletableFuture<Value> later) {
-    CompletableFuture<Value> answer = held.remove(later);
-    if (answer != null) {
-      Futures.forward(answer, later);
+  private void release(Runnable pass) {
+    if (held.remove(pass)) {
+      pass.run();
     }
   }
 
