@@ -24,7 +24,7 @@ final class Undo {
   /** Stands for a result that is not compared, because the next program may encode it otherwise. */
   private static final int UNCHECKED = 0;
 
-  private static final long COMMAND_BYTES_MIN = 256 << 10;
+  private static final long COMMAND_BYTES_MIN = 1 << 20;
 
   private final ServiceCore core;
   private final StateHolder holder;
