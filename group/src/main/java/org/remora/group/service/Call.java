@@ -1,5 +1,6 @@
 package org.remora.group.service;
 
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Command;
@@ -23,7 +24,7 @@ public record Call(
     long index,
     int replicas,
     @Nullable TapedContext context) {
-  private static final Origin.Kind[] KINDS = Origin.Kind.values();
+  private static final List<Origin.Kind> KINDS = List.of(Origin.Kind.values());
 
   /** Runs the command, and returns its result. */
   @SuppressWarnings("unchecked") // The schema has checked the type of the state.
@@ -45,7 +46,10 @@ public record Call(
       return ValueWriter.sizeOf(bytes);
     }
     Value tape = context == null ? Value.BOTTOM : context.tape();
-    out.putByte(origin.kind().ordinal()).putInt(origin.number()).putLong(index).putInt(replicas);
+    out.putByte(KINDS.indexOf(origin.kind()))
+        .putInt(origin.number())
+        .putLong(index)
+        .putInt(replicas);
     out.putValue(tape);
     return ValueWriter.sizeOf(bytes) + 17 + ValueWriter.sizeOf(tape);
   }
@@ -57,7 +61,7 @@ public record Call(
     if (isPlain(request)) {
       return new Call(bytes, request, Origin.TRUSTED, 0, 0, null);
     }
-    Origin origin = new Origin(KINDS[in.takeByte()], in.takeInt());
+    Origin origin = new Origin(KINDS.get(in.takeByte()), in.takeInt());
     long index = in.takeLong();
     int replicas = in.takeInt();
     Value tape = in.takeValue();
