@@ -52,9 +52,12 @@ final class RedoLog {
     private boolean close(Value chunk) {
       bytes += chunk.length();
       // A large state needs its heap, and has a temporary file anyway.
-      boolean fits =
-          bytes <= (baseBytes() > Snapshots.SMALL_BYTES ? Snapshots.SMALL_BYTES : HEAP_BYTES_MAX);
-      return fits && onDisk.bytes() == 0 ? onHeap.add(chunk) : onDisk.append(chunk);
+      int most = baseBytes() > Snapshots.SMALL_BYTES ? Snapshots.SMALL_BYTES : HEAP_BYTES_MAX;
+      if (bytes > most || onDisk.bytes() > 0) {
+        return onDisk.append(chunk);
+      }
+      onHeap.add(chunk);
+      return true;
     }
 
     private boolean closeChunk() {
