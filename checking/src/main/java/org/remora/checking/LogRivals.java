@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.crash.AnyOrderRules;
 import org.remora.checking.crash.LogMutation;
 import org.remora.crash.Omega;
 import org.remora.crash.log.Configuration;
@@ -73,6 +74,8 @@ public record LogRivals(
     @Nullable LogMutation mutation) {
   /** A channel of the clients. */
   private static final int ASIDE = 9;
+
+  private static final AnyOrderRules KEPT = new AnyOrderRules();
 
   /** The rules whose violation a search from the start finds within seconds. */
   public static final List<LogMutation> RULES =
@@ -323,7 +326,8 @@ public record LogRivals(
     Applied machine = new Applied(seen);
     Replica replica =
         mutation == null
-            ? ReplicatedLog.join(process, omega, machine, settings, begin, listener)
+            ? ReplicatedLog.joinUnder(
+                process, omega, machine, settings, begin, listener, Archive.NONE, KEPT, false)
             : mutation.join(process, omega, machine, settings, begin, listener, Archive.NONE);
     client.begin(process, replica, seen);
   }

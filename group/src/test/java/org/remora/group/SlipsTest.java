@@ -29,10 +29,11 @@ import org.remora.tests.support.Search;
 /** A test group names the common mistakes, even if no member has noticed them. */
 class SlipsTest {
   /** A hook that forgets the index. It casts nothing, so it also takes copies of the classes. */
-  private static final Consumer<Object> FORGETS = _ -> {};
+  private static void forget(Object state) {}
 
   private static final Service<Shop> SHOP =
-      Service.of(Shop::new, Slip.class, Peek.class).afterRestore(FORGETS);
+      Service.of(Shop::new, Slip.class, Peek.class)
+          .afterRestore((Consumer<Object>) SlipsTest::forget);
 
   /** Gives another value at each call, as a clock does. */
   private static final AtomicLong CLOCK = new AtomicLong();
@@ -169,7 +170,9 @@ class SlipsTest {
   })
   void soIsOneJvm(Pick pick, String message) throws Exception {
     for (Service<Shop> service :
-        List.of(PICKS, Service.of(Shop::new, Pick.class).afterRestore(FORGETS))) {
+        List.of(
+            PICKS,
+            Service.of(Shop::new, Pick.class).afterRestore((Consumer<Object>) SlipsTest::forget))) {
       assertThatThrownBy(() -> pick(service, pick)).hasMessageContaining(message);
       pick(service, Pick.SORTED);
     }
@@ -188,7 +191,9 @@ class SlipsTest {
 
   @Test
   void aLateUpgradeEndsNoCheck() throws Exception {
-    var later = Service.of(Shop::new, Pick.class, Slip.class).afterRestore(FORGETS);
+    var later =
+        Service.of(Shop::new, Pick.class, Slip.class)
+            .afterRestore((Consumer<Object>) SlipsTest::forget);
     var group = TestGroup.of(3, PICKS).productionSizes().seed(1).start();
     group.upgrade(1, later);
     group.upgrade(2, later).upgradeWithout(3).get();

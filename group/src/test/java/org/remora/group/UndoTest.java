@@ -82,7 +82,8 @@ class UndoTest {
     @Override
     public Boolean applyTo(Bank bank) {
       return bank.queues
-          .computeIfAbsent("mail", _ -> new PriorityQueue<>(Comparator.comparing(String::length)))
+          .computeIfAbsent(
+              "mail", _ -> new PriorityQueue<>(Comparator.comparingInt(String::length)))
           .add(job);
     }
   }

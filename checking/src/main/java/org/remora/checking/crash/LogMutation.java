@@ -85,7 +85,7 @@ import org.remora.memory.ProcessContext;
 public enum LogMutation {
   /** A minority decides. */
   DECIDE_ON_MINORITY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public int quorum(int memories) {
           return Math.max(1, super.quorum(memories) - 1);
@@ -93,7 +93,7 @@ public enum LogMutation {
       }),
   /** A new leader reads a memory before it acquires the permission. */
   READ_BEFORE_PERMISSION(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean takesPermissionBeforeReading() {
           return false;
@@ -101,7 +101,7 @@ public enum LogMutation {
       }),
   /** A higher proposal number does not end a takeover. */
   IGNORE_HIGHER_PROPOSAL(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean isOutrun(long found, long proposal) {
           return false;
@@ -109,7 +109,7 @@ public enum LogMutation {
       }),
   /** A new leader adopts the batch of the lowest proposal. */
   ADOPT_LOWEST(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean isPreferred(long proposal, long toProposal) {
           return proposal < toProposal;
@@ -117,7 +117,7 @@ public enum LogMutation {
       }),
   /** A new leader adopts the batch that it finds first. */
   ADOPT_FIRST(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean isPreferred(long proposal, long toProposal) {
           return false;
@@ -125,7 +125,7 @@ public enum LogMutation {
       }),
   /** A new leader stops reading the ring at the first empty index. */
   STOP_AT_FIRST_HOLE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public int holes(int window) {
           return 1;
@@ -133,7 +133,7 @@ public enum LogMutation {
       }),
   /** A new leader stops reading inside a gap that an earlier leader left at a memory. */
   STOP_IN_GAPS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public long countHolesFrom(long first, long highestFrom) {
           return first;
@@ -141,7 +141,7 @@ public enum LogMutation {
       }),
   /** A leader skips entries at a memory without announcing the gap. */
   HIDE_GAPS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean announcesGaps() {
           return false;
@@ -149,7 +149,7 @@ public enum LogMutation {
       }),
   /** A new leader mistakes overwritten entries for empty indices. */
   OVERLOOK_BEING_BEHIND(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean isBehind(long found, long decided, int reach) {
           return false;
@@ -157,7 +157,7 @@ public enum LogMutation {
       }),
   /** A follower treats an old entry as decided because a newer leader said that its index is. */
   TRUST_ANY_CLAIM(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean mayTrustClaim(long claimed, long proposal) {
           return true;
@@ -165,7 +165,7 @@ public enum LogMutation {
       }),
   /** An index is written again over its newest content. */
   OVERWRITE_IN_PLACE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public int registerBeside(int newest) {
           return newest;
@@ -173,7 +173,7 @@ public enum LogMutation {
       }),
   /** A term begins while writes of this process's earlier term are in flight. */
   FORGET_STRAGGLERS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean awaitsStragglers() {
           return false;
@@ -183,7 +183,7 @@ public enum LogMutation {
    * The leader has more entries outstanding at a memory than a new leader allows for when it reads.
    */
   WIDE_WINDOW(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public int windowAt(int window) {
           return 2 * window;
@@ -196,7 +196,7 @@ public enum LogMutation {
       }),
   /** The leader overwrites entries in the ring that are not decided. */
   REUSE_UNDECIDED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public long limit(long decided, int window) {
           return Long.MAX_VALUE;
@@ -204,7 +204,7 @@ public enum LogMutation {
       }),
   /** The leader answers reads without a check that it still holds the permission. */
   READ_WITHOUT_PROBE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean probes() {
           return false;
@@ -212,7 +212,7 @@ public enum LogMutation {
       }),
   /** Reads do not wait until the adopted entries are decided. */
   READ_BEFORE_ADOPTED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean readsAwaitAdopted() {
           return false;
@@ -220,7 +220,7 @@ public enum LogMutation {
       }),
   /** A command that is sent twice is applied twice. */
   APPLY_AGAIN(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean deduplicates() {
           return false;
@@ -228,7 +228,7 @@ public enum LogMutation {
       }),
   /** A command that failed is applied again when it is sent again. */
   RETRY_FAILED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean keepsFailures() {
           return false;
@@ -236,7 +236,7 @@ public enum LogMutation {
       }),
   /** A replica goes on after a command failed there and nowhere else. */
   STAY_IF_ALONE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean leavesIfAlone() {
           return false;
@@ -244,7 +244,7 @@ public enum LogMutation {
       }),
   /** A replica ends with its process if it cannot make a snapshot for another one. */
   END_WITHOUT_SNAPSHOT(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean containsSnapshotFailures() {
           return false;
@@ -252,7 +252,7 @@ public enum LogMutation {
       }),
   /** A replica ends with its process if {@code apply} throws. */
   END_WITH_APPLY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean containsApplyFailures() {
           return false;
@@ -260,7 +260,7 @@ public enum LogMutation {
       }),
   /** A replica ends with its process if {@code query} throws. */
   END_WITH_QUERY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean containsQueryFailures() {
           return false;
@@ -268,7 +268,7 @@ public enum LogMutation {
       }),
   /** A replica ends with its process if a listener throws. */
   END_WITH_LISTENER(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean containsListenerFailures() {
           return false;
@@ -276,7 +276,7 @@ public enum LogMutation {
       }),
   /** Snapshots omit the sessions. */
   FORGET_SESSIONS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean snapshotsSessions() {
           return false;
@@ -284,7 +284,7 @@ public enum LogMutation {
       }),
   /** A restarted replica reuses the read ids of its previous run. */
   NUMBER_READS_AGAIN(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public long readsBegin(ProcessContext process) {
           return 0;
@@ -292,7 +292,7 @@ public enum LogMutation {
       }),
   /** A memory that has lost its contents is treated as the member that had them. */
   CONFUSE_INCARNATIONS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean tellsIncarnationsApart() {
           return false;
@@ -300,7 +300,7 @@ public enum LogMutation {
       }),
   /** A memory that restarts with its incarnation is trusted without a check. */
   TRUST_RESTARTED_MEMORY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean checksRestartedMemories() {
           return false;
@@ -309,7 +309,7 @@ public enum LogMutation {
 
   /** A replica stops using a memory that went back, but later leaders do not learn of that. */
   HIDE_ROLLBACK(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean retiresMemories() {
           return false;
@@ -318,7 +318,7 @@ public enum LogMutation {
 
   /** A memory that was added becomes a member before it is filled. */
   JOIN_UNFILLED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean fillsJoiningMemories() {
           return false;
@@ -327,7 +327,7 @@ public enum LogMutation {
 
   /** The acknowledgements of a memory count while it is being filled. */
   COUNT_JOINING_MEMORY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean countsJoiningMemories() {
           return true;
@@ -336,7 +336,7 @@ public enum LogMutation {
 
   /** Of two changes of the same addresses, the second undoes the first. */
   LAST_ADDRESSES_WIN(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean isNewerAddresses(long version, long present) {
           return version > 0;
@@ -345,7 +345,7 @@ public enum LogMutation {
 
   /** A snapshot lacks the addresses. */
   SNAPSHOT_WITHOUT_ADDRESSES(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean snapshotsAddresses() {
           return false;
@@ -354,7 +354,7 @@ public enum LogMutation {
 
   /** The members change although too few of the remaining ones answer. */
   CHANGE_UNGUARDED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean guardsChanges() {
           return false;
@@ -363,7 +363,7 @@ public enum LogMutation {
 
   /** A process begins a log after it has read only a majority of the memories. */
   BEGIN_WITHOUT_ALL(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean beginsWithAll() {
           return false;
@@ -374,7 +374,7 @@ public enum LogMutation {
    * knows any more.
    */
   BEGIN_AFTER_GROWTH(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean growsOnce() {
           return false;
@@ -382,7 +382,7 @@ public enum LogMutation {
       }),
   /** A leader goes on with the old memories after a change of membership. */
   KEEP_OLD_MEMBERS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean endsTermWithMembership() {
           return false;
@@ -390,7 +390,7 @@ public enum LogMutation {
       }),
   /** A replica ignores the addition of a memory that its own settings do not list. */
   TRUST_OWN_SETTINGS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public int memoriesMax(int listed) {
           return listed;
@@ -398,7 +398,7 @@ public enum LogMutation {
       }),
   /** The log moves to another region, and the first region has no record of that. */
   HIDE_NEW_REGION(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean tellsOfNewRegion() {
           return false;
@@ -409,7 +409,7 @@ public enum LogMutation {
    * others.
    */
   FOUND_ALONE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean foundsWithAll() {
           return false;
@@ -417,7 +417,7 @@ public enum LogMutation {
       }),
   /** A replica founds a log although another member has named one. */
   FOUND_AGAIN(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean foundsOnce() {
           return false;
@@ -425,7 +425,7 @@ public enum LogMutation {
       }),
   /** A replica takes part in a log that its state does not belong to. */
   MIX_LOGS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean refusesOtherLogs() {
           return false;
@@ -433,7 +433,7 @@ public enum LogMutation {
       }),
   /** A replica goes on although its history differs from that of the others. */
   IGNORE_OTHER_HISTORY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean comparesHistories() {
           return false;
@@ -441,7 +441,7 @@ public enum LogMutation {
       }),
   /** A restarted replica waits for a notice from the leader. */
   AWAIT_NOTICE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean seeksLeader() {
           return false;
@@ -449,7 +449,7 @@ public enum LogMutation {
       }),
   /** The status reports earlier acknowledgements of memories, without asking them again. */
   BELIEVE_OLD_ANSWERS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean asksMemories() {
           return false;
@@ -457,7 +457,7 @@ public enum LogMutation {
       }),
   /** A leader overwrites entries that no archive holds yet. */
   REUSE_UNKEPT(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean mayReuseRing(long next, long kept, int reach) {
           return true;
@@ -465,7 +465,7 @@ public enum LogMutation {
       }),
   /** Terms may fall after a resize, or after the loss of most memories. */
   FORGET_TERMS(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean raisesTerms() {
           return false;
@@ -473,7 +473,7 @@ public enum LogMutation {
       }),
   /** A term is a fencing token even if its leader holds only memories that the log has left. */
   ANNOUNCE_ANY_TERM(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean hidesTransitionalTerms() {
           return false;
@@ -481,7 +481,7 @@ public enum LogMutation {
       }),
   /** A fetched snapshot deletes a history that may differ from its sender's. */
   INSTALL_UNCOMPARED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean comparesBeforeInstalling() {
           return false;
@@ -489,7 +489,7 @@ public enum LogMutation {
       }),
   /** A replica answers, and hands on its state, while no majority agrees with it. */
   SERVE_IN_DISPUTE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean waitsInDispute() {
           return false;
@@ -497,7 +497,7 @@ public enum LogMutation {
       }),
   /** A fetched state has a vote of its own at once. */
   COUNT_COPIES(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean countsCopiesOnce() {
           return false;
@@ -505,7 +505,7 @@ public enum LogMutation {
       }),
   /** A replica serves after a replay that gave other outcomes. */
   TRUST_REPLAY(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean checksReplay() {
           return false;
@@ -513,7 +513,7 @@ public enum LogMutation {
       }),
   /** A replica that is to follow the others computes its state from the entries again. */
   FOLLOW_BY_ENTRIES(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean followsBySnapshot() {
           return false;
@@ -521,7 +521,7 @@ public enum LogMutation {
       }),
   /** A leader overwrites entries that only its own store has, whatever the settings say. */
   REUSE_KEPT_BY_ONE(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public int stores(int replicas) {
           return 1;
@@ -529,7 +529,7 @@ public enum LogMutation {
       }),
   /** A member leaves although the others lack entries that its store has. */
   CHANGE_BEFORE_STORED(
-      new LogRules() {
+      new AnyOrderRules() {
         @Override
         public boolean storesBeforeChanges() {
           return false;

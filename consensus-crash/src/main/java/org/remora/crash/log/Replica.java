@@ -545,8 +545,8 @@ public final class Replica
   }
 
   /**
-   * A client session, in which every command is applied once. Commands that are under way together
-   * are applied in any order. To apply one after another, wait for the result of the first.
+   * A client session, in which every command is applied once. One thread's commands keep their
+   * order.
    */
   public final class Session {
     private final long id;

@@ -108,6 +108,7 @@ class WritesTest {
     Object applyTo(Bank bank);
   }
 
+  @SuppressWarnings("UnnecessaryLambda") // The analysis cannot follow it.
   private static final Consumer<Bank> NOTE = bank -> bank.notes.add("x");
 
   static Stream<Order> unchanged() {
@@ -265,6 +266,7 @@ class WritesTest {
         },
         new Order() {
           @Override
+          @SuppressWarnings("AssignmentExpression") // A store amid those that fill a new array.
           public Object applyTo(Bank bank) {
             throw new IllegalStateException("%s %s".formatted(bank.counts[0] = 7, 1));
           }
