@@ -156,7 +156,8 @@ class StateCopiesTest {
   @Search
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFetchedStateIsWrittenOnArrivalToTheStoreAndAsTheBaseForUndoing(boolean byzantine) throws Exception {
+  void aFetchedStateIsWrittenOnArrivalToTheStoreAndAsTheBaseForUndoing(boolean byzantine)
+      throws Exception {
     checkpointEntries = 16;
     start(byzantine, 1, 2, 3);
     Site.get(members.get(3).submit(new Add(1)));
