@@ -492,7 +492,7 @@ public final class ByzantineGroup {
     if (owner.isPresent() && !owner.get().equals(region().name())) {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
-                  + " 'administrator', 'lying-memories', 'fit-faults' or a size"
+                  + " 'administrator', 'lying-memories', 'fit-faults', 'features', 'limit-servers' or a size"
                   + " was changed, undo that: only a successor can have other ones. To add a client, run 'remora client"
                   + " add-client'. If the store is of another group, move it to a safe place")
               .formatted(store, owner.get(), region().name()));

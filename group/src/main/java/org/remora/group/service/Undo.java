@@ -108,7 +108,7 @@ final class Undo {
     return log.rebuild(core.program::restore, this::redo);
   }
 
-  /** A command with another outcome would leave a state that no sender was told of. */
+  /** Stops the replica if the result differs: the state would then contradict an earlier answer. */
   private void redo(ValueReader record, Object state) {
     Call call = Call.take(record, core.program.schema());
     int expected = record.takeInt();
